@@ -298,7 +298,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * run work only on the leader, use a {@link RaftListener}.
      */
     public boolean isLeader() {
-        return running() != null && engine().node().leader() == id();
+        return running() != null && engine().view().leads();
     }
 
     /**

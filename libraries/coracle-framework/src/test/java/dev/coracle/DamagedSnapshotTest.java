@@ -42,7 +42,8 @@ class DamagedSnapshotTest {
             Await.until(
                     "the level is raised",
                     () -> Files.readString(directory.resolve("cluster")).contains("lowest-level=11"));
-            raft.propose(1L).get();
+            long index = raft.proposeWithIndex(1L).get().index();
+            Await.until("the outcome is recorded", () -> raft.status().applied() > index);
             raft.snapshot().get();
             Path file;
             try (var files = Files.walk(directory)) {

@@ -347,6 +347,11 @@ public enum Invariant {
      */
     BAD_RELEASES_HALT,
     /**
+     * A member whose application refuses a command that the leader has applied, or the reverse, serves no reads. A
+     * rollback of the application repairs it.
+     */
+    OUTCOMES_LAST,
+    /**
      * A process whose application is starting or stopping remains a leader only if no voter's application is running.
      * Every group has a leader even if no application is running.
      */

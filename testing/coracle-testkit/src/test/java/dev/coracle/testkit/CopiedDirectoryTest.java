@@ -291,8 +291,10 @@ class CopiedDirectoryTest {
 
     @Test
     void aWholeClusterIsPutBackFromCopiesOfOneTime() {
-        List<SimDisk> copies =
-                List.of(0, 1, 2).stream().map(this::copyOfStopped).toList();
+        // Let most copies have the last term, because the simulation would take its reuse for a second leader.
+        SimDisk first = copyOfStopped(0);
+        cluster.runUntilDone(cluster.member(0).transferLeadership(1), LONG);
+        List<SimDisk> copies = List.of(first, copyOfStopped(1), copyOfStopped(2));
         propose(5);
         for (int host = 0; host < 3; host++) {
             cluster.crash(host);

@@ -413,6 +413,7 @@ class MembersComeAndGoTest {
         breakIdle(silent, Defect.DOWN);
         int joiner = join(false);
         assertThat(add(joiner, 1)).isEqualTo(1);
+        cluster.run(Duration.ofSeconds(1));
         long commit = cluster.internals().node(leader).view().commit();
         cluster.run(Duration.ofSeconds(15));
         assertThat(cluster.internals().node(leader).view().commit())

@@ -179,7 +179,9 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     private boolean hasUsableState() {
-        return view.servesStaleReads() && (!(machine instanceof EntityShardHooks shard) || shard.servesStaleQueries());
+        return view.servesStaleReads()
+                && view.refusal() == null
+                && (!(machine instanceof EntityShardHooks shard) || shard.servesStaleQueries());
     }
 
     /** Returns the leader's ID if this member keeps up with the leader, and otherwise 0. */
@@ -239,6 +241,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {
+        Failure refusal = view.refusal();
+        if (refusal != null) {
+            reply.failed(refusal);
+            return;
+        }
         CompletableFuture<R> answer;
         try {
             answer = ApplicationCodeInvoker.call(

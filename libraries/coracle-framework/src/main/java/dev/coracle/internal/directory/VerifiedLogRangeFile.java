@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,12 +24,16 @@ import org.slf4j.LoggerFactory;
  * <p>A running member syncs the file only when creating it, so a power failure can shorten the stored range. A mismatch
  * in the lost part of the range then no longer prevents startup. Instead, the member runs but carries out no effects.
  *
+ * <p>An operator's files {@code accept-outcomes.INDEX} are in the same directory.
+ *
  * @param owner a number that differs between any two members that use the same directory. It does not change when a
  *     cluster is recovered, because the member keeps its log
  */
 public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implements ChecksumVerificationProgressFile {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final String NAME = "effects-agreed";
+    private static final String ACCEPTANCE = "accept-outcomes.";
+    private static final Pattern ACCEPTANCE_NAME = Pattern.compile(Pattern.quote(ACCEPTANCE) + "\\d{1,18}");
     private static final int BYTES = 32;
     private static final int CHECKSUM_OFFSET = BYTES - Integer.BYTES;
 
@@ -43,6 +48,24 @@ public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implem
     @Override
     public String location() {
         return directory.resolve(NAME).toString();
+    }
+
+    @Override
+    public long acceptedIndex() {
+        try {
+            return disk.list(directory).stream()
+                    .filter(ACCEPTANCE_NAME.asMatchPredicate())
+                    .mapToLong(name -> Long.parseLong(name.substring(ACCEPTANCE.length())))
+                    .max()
+                    .orElse(0);
+        } catch (IOException missing) {
+            return 0;
+        }
+    }
+
+    @Override
+    public String adviceToAccept(long index) {
+        return "create the empty file " + directory.resolve(ACCEPTANCE + index) + " and start again";
     }
 
     @Override

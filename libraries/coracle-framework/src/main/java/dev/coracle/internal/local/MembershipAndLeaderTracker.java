@@ -3,6 +3,7 @@ package dev.coracle.internal.local;
 import dev.coracle.Member;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,20 @@ public final class MembershipAndLeaderTracker {
 
     /** Returns the current leader, if known. */
     public Optional<Member> leaderMember() {
-        return Optional.ofNullable(leader(RawNode.NONE));
+        return node.leader() == node.id() && !leads() ? Optional.empty() : Optional.ofNullable(leader(RawNode.NONE));
+    }
+
+    /**
+     * Returns whether this member is the leader as far as the application is concerned. A member whose outcomes differ
+     * from the log is elected only as a last resort, to pass its entries on, and serves nothing.
+     */
+    public boolean leads() {
+        return node.leader() == node.id() && refusal() == null;
+    }
+
+    /** Returns why this member's state must not be read, or null. */
+    public @Nullable Failure refusal() {
+        return replica.outcomes().refusal();
     }
 
     /**

@@ -192,7 +192,7 @@ public final class GroupRpcDispatcher {
 
     private void confirmApplied(Responder responder) {
         if (mismatches.delaysPromotion()) {
-            responder.unknown(MemberIds.nameOf(node.id()) + ": " + ChecksumMismatchResolver.UNREADY);
+            responder.unknown(MemberIds.nameOf(node.id()) + ": " + mismatches.unreadyReason());
         } else {
             // A leader with a wrong clock would hand over again.
             responder.answer(new ByteWriter()

@@ -8,6 +8,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.OutcomeRecorder;
 import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.MemberEventCounters;
@@ -29,6 +30,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final LeaderRequestRouter route;
     private final QueryRunner<?, ?> queries;
     private final EffectComponents effects;
+    private final OutcomeRecorder recorder;
     private final RunningLeaderPreference preference;
     private final SuccessorFinder successors;
     private final PriorityHandover priorities;
@@ -55,6 +57,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             LeaderRequestRouter route,
             QueryRunner<?, ?> queries,
             EffectComponents effects,
+            OutcomeRecorder recorder,
             RunningLeaderPreference preference,
             SuccessorFinder successors,
             PriorityHandover priorities,
@@ -71,6 +74,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         this.route = route;
         this.queries = queries;
         this.effects = effects;
+        this.recorder = recorder;
         this.preference = preference;
         this.successors = successors;
         this.priorities = priorities;
@@ -92,6 +96,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         successors.onLeader(leader, term);
         priorities.onLeader(leader, term);
         preference.onLeadership(leader == node.id() ? term : 0);
+        recorder.onLeader(leader, term);
         effects.onLeader(leader, term);
         if (leader != node.id()) {
             // Notify the pending queries on this thread, because the worker thread may be blocked on the disk. If a

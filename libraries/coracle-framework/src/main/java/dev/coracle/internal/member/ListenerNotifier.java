@@ -99,7 +99,10 @@ final class ListenerNotifier {
         running.read(timing.requestDeadlineNanos(), new Reply<>() {
             @Override
             public void done(Long index) {
-                readyTerm = term;
+                MembershipAndLeaderTracker current = view;
+                if (current == null || current.refusal() == null) {
+                    readyTerm = term;
+                }
                 changed();
             }
 

@@ -66,13 +66,20 @@ public final class LeadershipHandover {
     /**
      * Transfers leadership to another voter if this node is the leader, so that stopping this node does not leave the
      * cluster without a leader. The returned future completes when the transfer has succeeded or failed, which takes
-     * about one election timeout at most after the running tasks have finished.
+     * about one election timeout at most after the running tasks have finished, and the latest outcomes of
+     * commands have been recorded.
      */
     public CompletableFuture<?> handOver() {
         LeaderTaskContext local = context.get();
+        return local == null
+                ? CompletableFuture.completedFuture(VoidResult.DONE)
+                : transfer(local).thenCompose(done -> local.recorder().beforeStop());
+    }
+
+    private CompletableFuture<?> transfer(LeaderTaskContext local) {
         ConfState configuration = replica.membership().configuration();
         boolean alone = configuration.voters().size() <= 1 && !configuration.isJoint();
-        if (local == null || node.hasStopped() || local.node().view().leader() != node.id()) {
+        if (node.hasStopped() || local.node().view().leader() != node.id()) {
             return CompletableFuture.completedFuture(VoidResult.DONE);
         }
         if (alone) {

@@ -2,6 +2,7 @@ package dev.coracle.internal.read;
 
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
 import dev.coracle.node.Failure;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs a query on this member's state machine when the node allows the read, and passes its result on. */
 final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, RequestDeadlineWatchdog.Request {
     private final S machine;
+    private final MembershipAndLeaderTracker view;
     private final Function<? super S, ? extends T> query;
     private final long deadlineNanos;
     private final RequestDeadlineWatchdog watchdog;
@@ -21,12 +23,14 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
 
     LocalRead(
             S machine,
+            MembershipAndLeaderTracker view,
             Function<? super S, ? extends T> query,
             long deadlineNanos,
             RequestDeadlineWatchdog watchdog,
             PendingRequestTracker.Request<?> pending,
             Consumer<T> onResult) {
         this.machine = machine;
+        this.view = view;
         this.query = query;
         this.deadlineNanos = deadlineNanos;
         this.watchdog = watchdog;
@@ -36,6 +40,11 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
 
     @Override
     public void done(Long index) {
+        Failure refusal = view.refusal();
+        if (refusal != null) {
+            failed(refusal);
+            return;
+        }
         watchdog.enter(this);
         try {
             T result = ApplicationCodeInvoker.call(query, machine);

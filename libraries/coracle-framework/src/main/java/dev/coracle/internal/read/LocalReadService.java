@@ -85,6 +85,7 @@ public final class LocalReadService<S> {
                     deadlineNanos,
                     new LocalRead<S, CompletableFuture<T>>(
                             machine,
+                            view,
                             observed(state -> query.apply(state).toCompletableFuture()),
                             deadlineNanos,
                             requests.route().overruns(),
@@ -153,6 +154,7 @@ public final class LocalReadService<S> {
                     deadlineNanos,
                     new LocalRead<S, T>(
                             machine,
+                            view,
                             observed(query),
                             deadlineNanos,
                             requests.route().overruns(),

@@ -39,6 +39,7 @@ public record LeaderTaskContext(
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
         CommandSchemaGate schemas,
+        OutcomeRecorder recorder,
         @Nullable PausableLeaderBackgroundWork ownWork,
         GroupMemberIdentity identity,
         Caller caller,
@@ -75,8 +76,7 @@ public record LeaderTaskContext(
                 needed,
                 deadlineNanos,
                 reply,
-                (entry, timeMillis, admitted) ->
-                        node.propose(entry, replica.format().commandContext(timeMillis), deadlineNanos, admitted));
+                (entry, timeMillis, admitted) -> recorder.propose(entry, timeMillis, deadlineNanos, admitted));
     }
 
     /**
@@ -258,11 +258,26 @@ public record LeaderTaskContext(
     }
 
     /**
-     * Transfers leadership to {@code target}. First pauses the leader's background work, and waits up to half an
+     * Transfers leadership to {@code target}. First pauses the leader's commands or its background work, and waits up to half an
      * election timeout for the work in progress to finish.
      */
     private void transferNow(long target, long deadlineNanos, Reply<Long> reply) {
         PausableLeaderBackgroundWork work = ownWork;
+        long pauseNanos = Math.max(0, Math.min(electionNanos, deadlineNanos - clock.nanoTime()) / 2);
+        if (target != node.id() && recorder.isActive()) {
+            Reply<Long> resuming = ReplyCallbackFactory.of(
+                    leader -> {
+                        recorder.resume();
+                        reply.done(leader);
+                    },
+                    failure -> {
+                        recorder.resume();
+                        reply.failed(failure);
+                    });
+            var unused =
+                    recorder.pause(pauseNanos).thenRun(() -> node.transferLeadership(target, deadlineNanos, resuming));
+            return;
+        }
         if (work == null || target == node.id()) {
             node.transferLeadership(target, deadlineNanos, reply);
             return;
@@ -289,7 +304,7 @@ public record LeaderTaskContext(
             }
         };
         work.hold(transfer);
-        timer.schedule(transfer, Math.max(0, Math.min(electionNanos, deadlineNanos - clock.nanoTime()) / 2));
+        timer.schedule(transfer, pauseNanos);
     }
 
     /**

@@ -45,6 +45,9 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
     /** Returns the group's logger. Thread-safe. */
     MemberLogger log();
 
+    /** Returns the detector of commands whose outcomes differ from the log. Thread-safe. */
+    OutcomeDivergenceDetector outcomes();
+
     /** Called before a log entry is applied, with the term of that entry. */
     void onEntry(long term);
 

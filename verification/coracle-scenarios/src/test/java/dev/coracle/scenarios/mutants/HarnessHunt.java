@@ -126,6 +126,9 @@ final class HarnessHunt {
         if (FileStateBugs.ALL.contains(mutant)) {
             return FileStateBugs.ON_DISK.contains(mutant) ? "imports" : "files";
         }
+        if (ChangedRuleBugs.ALL.contains(mutant)) {
+            return "rules";
+        }
         if (NewCommandBugs.ALL.contains(mutant)) {
             return "commands";
         }

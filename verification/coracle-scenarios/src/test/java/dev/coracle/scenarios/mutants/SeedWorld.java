@@ -1,5 +1,6 @@
 package dev.coracle.scenarios.mutants;
 
+import dev.coracle.scenarios.ChangedRuleScenario;
 import dev.coracle.scenarios.CleanRestartScenario;
 import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.DeletedRecipientScenario;
@@ -37,6 +38,10 @@ public final class SeedWorld {
             }
             if (kind.equals("commands")) {
                 NewCommandScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("rules")) {
+                ChangedRuleScenario.run(seed);
                 return "";
             }
             if (kind.equals("level")) {

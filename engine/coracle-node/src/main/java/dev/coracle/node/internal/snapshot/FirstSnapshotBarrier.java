@@ -41,6 +41,9 @@ public final class FirstSnapshotBarrier {
     /** The index of the last entry that waited for a snapshot which failed, or 0. No command waits after that. */
     private long liftedIndex;
 
+    /** Whether the captured state waits for later entries, which therefore must not wait for it. */
+    private boolean awaitsEntries;
+
     private long retryAtTick;
     private long backoffTicks;
 
@@ -62,7 +65,7 @@ public final class FirstSnapshotBarrier {
     /** Returns how many of the next committed entries may be applied now. The caller must queue that many. */
     public int admit(List<Entry> entries) {
         holding = false;
-        if (policy == null || log.snapshotMetadata().index() > 0) {
+        if (policy == null || awaitsEntries || log.snapshotMetadata().index() > 0) {
             return entries.size();
         }
         for (int i = 0; i < entries.size(); i++) {
@@ -95,6 +98,10 @@ public final class FirstSnapshotBarrier {
                 && activity.appliedIndex() >= dueIndex
                 && (holding || (ticks.now() >= retryAtTick && !policy.isDeferred()))
                 && !policy.isPostponed();
+    }
+
+    void setAwaitsEntries(boolean value) {
+        awaitsEntries = value;
     }
 
     void onSnapshotFailed() {

@@ -49,6 +49,12 @@ public final class SnapshotCoordinator {
     /** The number of tasks submitted to the snapshot writer whose results have not been collected. */
     private int outstanding;
 
+    /** The captured state that waits for later entries before it is written, or null. */
+    private volatile @Nullable CapturedSnapshotState unconfirmed;
+
+    /** The last applied index when the snapshot store last asked for room, for example to receive a snapshot. */
+    private long roomDemandIndex;
+
     public SnapshotCoordinator(
             NodeSettings settings,
             RawNode core,
@@ -148,13 +154,43 @@ public final class SnapshotCoordinator {
         endSnapshot(null, snapshot);
     }
 
-    /** Passes a captured, unchanging view of the state machine to the worker that writes it as a snapshot. */
+    /** Takes a captured, unchanging view of the state machine, which {@link #startDueWork} has written. */
     public void onPinned(StateMachineTask.Pin pin) {
         CapturedSnapshotState pinned = pin.pinned;
         if (pinned == null) {
             throw Check.fail("the applier pinned nothing");
         }
-        handToSnapshotWriter(new SnapshotWriterTask.Write(pinned));
+        unconfirmed = pinned;
+    }
+
+    private void writeIfConfirmed(long applied) {
+        CapturedSnapshotState pinned = unconfirmed;
+        if (pinned != null) {
+            boolean waits = expectsConfirmation(pinned.metadata, applied) && pinned.state.awaitsConfirmation();
+            firstSnapshot.setAwaitsEntries(waits);
+            if (!waits) {
+                unconfirmed = null;
+                handToSnapshotWriter(new SnapshotWriterTask.Write(pinned));
+            }
+        }
+    }
+
+    private boolean expectsConfirmation(SnapshotMetadata pinned, long applied) {
+        // A full disk takes no further entry until a snapshot has made room.
+        boolean isStuck = (!store.hasSpace() || pinned.index() <= roomDemandIndex) && applied >= core.committed();
+        boolean isForced = schedule.hasRequests() && core.leader() == RawNode.NONE && applied >= log.lastIndex();
+        return pinned.index() >= schedule.newest().index()
+                && log.term(applied) <= pinned.term()
+                && !isStuck
+                && !isForced;
+    }
+
+    /** Closes a captured state that was never written. Called after the node has stopped. */
+    public void dropUnconfirmed() {
+        CapturedSnapshotState pinned = unconfirmed;
+        if (pinned != null) {
+            pinned.drop();
+        }
     }
 
     /** Called when the Raft core has accepted a leader's snapshot, whose metadata is about to be written to the log. */
@@ -196,14 +232,16 @@ public final class SnapshotCoordinator {
         // stored the leader's snapshot but not installed it yet.
         if (snapshotStore.takeDemandForRoom(group) && applier.lastIndex() > 0) {
             schedule.forceReplacement();
+            roomDemandIndex = applier.lastIndex();
         }
     }
 
     /**
-     * Starts whichever of these is due: deleting old snapshots, taking a new snapshot, or checking that the newest one
+     * Starts whichever of these is due: deleting old snapshots, taking or writing a new snapshot, or checking that the newest one
      * is readable.
      */
-    public void startDueWork(long nowNanos) {
+    public void startDueWork(long nowNanos, long applied) {
+        writeIfConfirmed(applied);
         beginCleaning();
         beginSnapshot(nowNanos);
     }

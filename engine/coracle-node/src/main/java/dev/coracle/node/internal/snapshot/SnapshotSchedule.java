@@ -159,6 +159,10 @@ public final class SnapshotSchedule {
         return !underWay && (wanted || intervalElapsed || limitReached);
     }
 
+    boolean hasRequests() {
+        return waiting.stream().anyMatch(NodeRequest::isOpen);
+    }
+
     /** Tells whether a snapshot at {@code index} could start now and would satisfy a waiting request. */
     boolean isRequested(long index) {
         return !underWay && !waiting.isEmpty() && waiting.get(0).minIndex <= index;

@@ -12,6 +12,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.OutcomeDivergenceDetector;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -30,6 +31,8 @@ import java.util.function.Supplier;
  * effects match, this member accepts its own effects as correct, because otherwise no member would ever carry out
  * effects again.
  *
+ * <p>A member whose {@linkplain OutcomeDivergenceDetector outcomes} differ also withholds its effects. No poll makes it ready.
+ *
  * <p>Decisions are made on the state machine's thread. The accessors are thread-safe.
  */
 public final class ChecksumMismatchResolver {
@@ -37,7 +40,7 @@ public final class ChecksumMismatchResolver {
      * The text with which a member explains that it is not ready because of a digest mismatch: the effects that it
      * computed differ from the digests in the log.
      */
-    public static final String UNREADY =
+    private static final String UNREADY =
             "its effects differ from those in the log; deploy the application version of the other members, or replace it";
 
     /**
@@ -83,6 +86,7 @@ public final class ChecksumMismatchResolver {
     private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
 
     private final EffectDivergenceDetector detector;
+    private final OutcomeDivergenceDetector outcomes;
     private final Supplier<Membership> membership;
     private final GroupAddressBook contacts;
     private final Caller caller;
@@ -100,6 +104,7 @@ public final class ChecksumMismatchResolver {
 
     public ChecksumMismatchResolver(
             EffectDivergenceDetector detector,
+            OutcomeDivergenceDetector outcomes,
             Supplier<Membership> membership,
             GroupAddressBook contacts,
             Caller caller,
@@ -107,6 +112,7 @@ public final class ChecksumMismatchResolver {
             RetryAndDeadlineScheduler timer,
             Runnable onAccepted) {
         this.detector = detector;
+        this.outcomes = outcomes;
         this.membership = membership;
         this.contacts = contacts;
         this.caller = caller;
@@ -123,15 +129,20 @@ public final class ChecksumMismatchResolver {
         Mismatch mismatch = detector.mismatch();
         long agreesAfter =
                 mismatch == null ? detector.agreed().after() : mismatch.latest().last();
-        return new Answer(agreesAfter, mismatch != null).encode(detector.ownVersion());
+        return new Answer(agreesAfter, withholdsEffects()).encode(detector.ownVersion());
     }
 
     public boolean withholdsEffects() {
-        return detector.mismatch() != null;
+        return detector.mismatch() != null || outcomes.difference() != null;
     }
 
     public boolean isUnready() {
-        return withholdsEffects() && !majorityDiffers;
+        return (detector.mismatch() != null && !majorityDiffers) || outcomes.difference() != null;
+    }
+
+    /** Returns the explanation for {@link #isUnready}. */
+    public String unreadyReason() {
+        return Objects.requireNonNullElse(outcomes.difference(), UNREADY);
     }
 
     /**

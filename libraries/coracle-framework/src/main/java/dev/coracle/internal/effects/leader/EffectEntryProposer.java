@@ -2,9 +2,9 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.OutcomeRecorder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -22,6 +22,7 @@ public record EffectEntryProposer(
         DeferredRaftNodeReference node,
         MemberTiming timing,
         EntryTimestampClock clock,
+        OutcomeRecorder recorder,
         Supplier<CompatibilityVersion> logged) {
     /**
      * Returns whether this member has applied the group's switch to level 11. If so, every entry that it proposes from
@@ -44,19 +45,22 @@ public record EffectEntryProposer(
         Check.that(
                 isAtLevel11() || !EntryEnvelope.RequireVersion.in(data).covers(CompatibilityVersion.LEVEL_11),
                 "an entry of level 11 is proposed before the group has switched to that level");
-        propose(data, deadlineNanos, reply);
+        // Members must learn of a different outcome before they see the different effects that it causes.
+        propose(data, entry instanceof EffectLogEntry.Digest, deadlineNanos, reply);
     }
 
     void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
-        RaftNode running = node.get();
-        if (running == null) {
+        propose(data, false, deadlineNanos, reply);
+    }
+
+    private void propose(byte[] data, boolean mustRecord, long deadlineNanos, Reply<@Nullable Object> reply) {
+        if (node.get() == null) {
             reply.failed(node.notRunning());
         } else {
             clock.stamp(
                     deadlineNanos,
                     reply,
-                    timeMillis -> running.propose(
-                            data, CoracleLogFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
+                    timeMillis -> recorder.propose(data, timeMillis, mustRecord, deadlineNanos, reply));
         }
     }
 

@@ -1,10 +1,12 @@
 package dev.coracle.internal.effects.state;
 
+import dev.coracle.internal.state.OutcomeAcceptanceFiles;
+
 /**
  * Stores the range of log entries for which a member's effects have been verified against the checksums in the log. The
  * range survives a restart, although the most recent updates may be lost. Used only by the state machine's thread.
  */
-public interface ChecksumVerificationProgressFile {
+public interface ChecksumVerificationProgressFile extends OutcomeAcceptanceFiles {
     /** An implementation that discards all writes, and always returns the empty range. */
     ChecksumVerificationProgressFile NONE = new ChecksumVerificationProgressFile() {};
 

@@ -7,12 +7,14 @@ import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.OutcomeDivergenceDetector;
 import dev.coracle.node.text.LogText;
 import dev.coracle.raft.Check;
 import java.io.IOException;
@@ -37,6 +39,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private final IdempotentCommandApplier<R> keys;
     private final UnaryOperator<String> names;
     private final EffectDivergenceDetector detector;
+    private final OutcomeDivergenceDetector outcomes;
 
     /** The application's state machine if it can emit events, send messages and schedule timers; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
@@ -57,6 +60,12 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         detector = new EffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLogger(settings.group);
+        // The rules of the catalogue and the store are Coracle's own, and change only with the level. A deciding state
+        // machine runs the application's rules only on the leader.
+        boolean hasOwnRules = !settings.isHost()
+                && !settings.kind.equals(ApplicationKindCompatibility.STORE)
+                && settings.deciding() == null;
+        outcomes = new OutcomeDivergenceDetector(hasOwnRules, agreements, log);
         keys = new IdempotentCommandApplier<>(state, settings.results, log);
         names = settings.names;
         active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
@@ -79,6 +88,11 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     @Override
     public MemberLogger log() {
         return log;
+    }
+
+    @Override
+    public OutcomeDivergenceDetector outcomes() {
+        return outcomes;
     }
 
     @Override
@@ -147,7 +161,9 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         Object result = null;
         try {
             EffectLogEntry decoded = EffectLogEntry.decode(data);
-            if (decoded instanceof EffectLogEntry.Keyed keyed) {
+            if (decoded instanceof EffectLogEntry.RecordOutcomes) {
+                return null;
+            } else if (decoded instanceof EffectLogEntry.Keyed keyed) {
                 result = keys.apply(entry, term, keyed, commands);
             } else if (decoded instanceof EffectLogEntry.Receive message) {
                 result = receive(entry, message, commands);
@@ -181,7 +197,10 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         if (state.digests.isNext(entry)) {
             // Compare the logged digest with this member's own effects before calling recordTo. That call allows a
             // leader to deliver them, so a mismatch must be detected first.
-            detector.onDigest(entry, index, state.digests.agreesWith(entry));
+            // A different outcome explains different effects, and the member must keep voting.
+            if (outcomes.difference() == null) {
+                detector.onDigest(entry, index, state.digests.agreesWith(entry));
+            }
             synchronized (state) {
                 state.digests.recordTo(entry.last());
             }
@@ -412,13 +431,15 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
      *   <li>The application has always used effects (events, messages and timers), but the log entry that enables them
      *       has not been applied yet. A snapshot would then wrongly suggest that the application once ran without
      *       effects.
-     *   <li>The effects that this member produced do not match the digests in the log.
+     *   <li>The effects that this member produced do not match the digests in the log, or its outcomes differ.
      *   <li>This member has restarted, and has not finished checking its effects against those digests.
      * </ul>
      */
     @Override
     public boolean mayPin() {
-        return (!activeFromStart || state.origin.active()) && detector.mayPin(state.recordedIndex());
+        return (!activeFromStart || state.origin.active())
+                && detector.mayPin(state.recordedIndex())
+                && outcomes.difference() == null;
     }
 
     @Override

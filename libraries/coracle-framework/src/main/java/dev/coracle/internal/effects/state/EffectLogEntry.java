@@ -345,6 +345,14 @@ public sealed interface EffectLogEntry {
         }
     }
 
+    /** Has no effect. The leader logs it when no other entry's context can carry its record of the commands' outcomes. */
+    record RecordOutcomes() implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(19).toByteArray();
+        }
+    }
+
     /** Fits the {@link ShrinkableKeyTable} to a budget, as a command with a new key does. Requires level 11. */
     record ShrinkKeys(KeyMemoryBudget budget) implements EffectLogEntry {
         @Override
@@ -394,6 +402,7 @@ public sealed interface EffectLogEntry {
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             case 17 -> new StartNormalizing();
             case 18 -> new StartLevel10();
+            case 19 -> new RecordOutcomes();
             case Keyed.SHRINKABLE_TYPE -> {
                 KeyMemoryBudget budget = KeyMemoryBudget.decode(in.int64("budget"));
                 yield new Keyed(0, in.bytes("key"), in.rest(), budget);

@@ -51,6 +51,7 @@ class EffectFormatsTest {
             new EffectLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
             new EffectLogEntry.CloseGroup(100, 9),
             new EffectLogEntry.StartNormalizing(),
+            new EffectLogEntry.RecordOutcomes(),
             new EffectLogEntry.Keyed(0, new byte[] {'k'}, new byte[] {1}, new KeyMemoryBudget(64, 128)),
             new EffectLogEntry.ShrinkKeys(new KeyMemoryBudget(64, 128)),
             new EffectLogEntry.StartLevel10());
