@@ -230,6 +230,10 @@ final class EffectsCommand extends MembershipCommands.Operation {
                     + " for " + backlog.age().toSeconds() + " s, from " + backlog.oldest() + " to " + backlog.newest()
                     + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
         }
+        if (status.keys() > 0 && !status.keyRetention().isZero()) {
+            lines.accept("keys are remembered for " + ClusterStatusFormatter.duration(status.keyRetention())
+                    + (status.keyRetentionShortened() ? " instead of a day, because memory is short" : ""));
+        }
         if (status.waitingMessages() > 0) {
             lines.accept("received messages waiting to run: " + status.waitingMessages());
         }

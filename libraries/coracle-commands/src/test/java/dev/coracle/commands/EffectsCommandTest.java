@@ -8,6 +8,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Effects;
+import dev.coracle.effects.Once;
 import dev.coracle.effects.Topic;
 import dev.coracle.testsupport.Ports;
 import java.io.PrintWriter;
@@ -75,14 +76,15 @@ class EffectsCommandTest {
             host.create("shop", TYPE).join();
             host.client("shop", TYPE).propose("open").join();
             run(0, "backup", root + "/backup");
-            host.client("buyer", TYPE).propose("pay").join();
+            host.client("buyer", TYPE).propose("pay", Once.key("k")).join();
             // No publisher takes the news.
             while (!host.replica("buyer").orElseThrow().effects().status().join().backlogs().stream()
                     .allMatch(backlog ->
                             backlog.name().equals("news") && !backlog.problem().isEmpty())) {
                 Thread.yield();
             }
-            assertThat(run(1, "effects", "--group=buyer, shop")).contains("buyer: events of news: 1", "shop: timers 0");
+            assertThat(run(1, "effects", "--group=buyer, shop"))
+                    .contains("buyer: events of news: 1", "shop: timers 0", "buyer: keys are remembered for 1 d");
 
             assertThat(run(0, "restore-groups", root + "/backup", "--group=shop", "--replace"))
                     .contains("gap from buyer to shop", "receivers may have later ones");
