@@ -68,7 +68,7 @@ final class EffectBugs {
                     ""),
             new Mutant(
                     "a snapshot forgets the shrunken keys",
-                    "KEYS_APPLY_ONCE",
+                    "STATE_MACHINE_SAFETY",
                     "internal/effects/state/HashedKeyQueue.java",
                     "ints.get(0, record);",
                     ""),

@@ -64,7 +64,8 @@ public final class KeyRetentionPolicy {
     }
 
     String describeShortened(Duration retention) {
-        return "it remembers idempotency keys for only " + retention.toHours() + " h " + retention.toMinutesPart()
+        return "it remembers idempotency keys for only " + (retention.toHours() > 0 ? retention.toHours() + " h " : "")
+                + retention.toMinutesPart()
                 + " min instead of a day, so a later retry is applied again; raise the heap or " + limitSetting
                 + (shrinksKeys() ? "" : ", or run `cluster require --level 11`, which lets old keys shrink");
     }

@@ -99,6 +99,21 @@ class CallFormatsTest {
         assertThat(EffectReportCodec.readStatus(new ByteReader(fixture))).isEqualTo(status);
     }
 
+    @Test
+    void theRetentionOfKeysFollowsAllEarlierFieldsOfAStatus() throws Exception {
+        String counters = "0".repeat(3 * 2 * Long.BYTES);
+        byte[] earlier = Files.readAllBytes(Path.of("src/test/resources/effects-status-parked"));
+        byte[] fixture = HexFormat.of().parseHex(HexFormat.of().formatHex(earlier) + counters + "000000000036ee8001");
+
+        EffectsStatus status = EffectReportCodec.readStatus(new ByteReader(fixture));
+        ByteWriter out = new ByteWriter();
+        EffectReportCodec.write(status, out);
+
+        assertThat(status.keyRetention()).isEqualTo(Duration.ofHours(1));
+        assertThat(status.keyRetentionShortened()).isTrue();
+        assertThat(out.toByteArray()).isEqualTo(fixture);
+    }
+
     /** A request, followed by its answer. */
     private static <T> byte[] exchange(EffectQueryTask<T> task, T answer) {
         ByteWriter out = new ByteWriter();
