@@ -31,7 +31,7 @@ public final class SimulationEnvironment implements AutoCloseable {
     /** The hosts outside of the cluster under test: those of clients and of other clusters. */
     private final List<SimulatedMachine> outsiders = new ArrayList<>();
 
-    private long skippedMillis;
+    private Duration skipped = Duration.ZERO;
 
     private Supplier<@Nullable Violation> stepCheck = () -> null;
 
@@ -70,8 +70,8 @@ public final class SimulationEnvironment implements AutoCloseable {
     public int addHost() {
         int number = hosts.size();
         hosts.add(new SimulatedMachine("10.0.0." + (number + 1) + ":7000", events, random.split()));
-        if (skippedMillis > 0) {
-            hosts.get(number).setCalendar(skippedMillis);
+        if (!skipped.isZero()) {
+            hosts.get(number).setCalendar(skipped.toMillis());
         }
         return number;
     }
@@ -83,8 +83,8 @@ public final class SimulationEnvironment implements AutoCloseable {
 
     /** Advances the wall clocks of all present and future hosts, without simulating the time in between. */
     public void skipCalendars(Duration time) {
-        skippedMillis += time.toMillis();
-        hosts.forEach(host -> host.setCalendar(skippedMillis));
+        skipped = skipped.plus(time);
+        hosts.forEach(host -> host.setCalendar(skipped.toMillis()));
     }
 
     /**
