@@ -3,13 +3,18 @@ package dev.coracle.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.store.MapSchemasTest.Discounted;
 import dev.coracle.store.MapSchemasTest.Inserted;
 import dev.coracle.store.MapSchemasTest.Price;
 import dev.coracle.store.MapSchemasTest.Renamed;
 import dev.coracle.testsupport.Await;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -113,6 +118,56 @@ class TemporaryMapSchemasTest {
         Await.until(() -> watch.ended().isDone() || !seen.isEmpty());
         assertThat(seen).isEmpty();
         assertThatThrownBy(() -> watch.ended().join()).hasMessageContaining("moved");
+    }
+
+    @Test
+    void aSlowListenerGetsTheContentAgainIfTheSchemaOfItsEntryIsCompacted() {
+        CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        List<Object> seen = new CopyOnWriteArrayList<>();
+        Keys keys = CLUSTER.client().keys();
+        map("compacted", Inserted.class).put("nail", INSERTED);
+        try (Watch watch = map("compacted", Inserted.class).watch(new StoreMap.Listener<>() {
+            @Override
+            public void onContent(Map<String, Inserted> content) {
+                seen.add(content);
+            }
+
+            @Override
+            public void onChange(String key, Optional<Inserted> value) {
+                blocked.complete(true);
+                resumed.join();
+                value.ifPresent(seen::add);
+            }
+        })) {
+            Await.until(() -> !seen.isEmpty());
+            // One revision has both events, so that the watch already holds the entry while its listener waits.
+            map("prices", Price.class).put("rope", PRICE);
+            ByteString schema = CLUSTER.entries(SCHEMAS + "prices").get(0).value();
+            ByteString price = ByteString.copyFrom(Codec.records(Price.class).encode(PRICE));
+            keys.txn(Op.all(
+                            Op.delete(Span.of("map:compacted/nail")),
+                            Op.put(ByteString.copyFromUtf8(SCHEMAS + "compacted"), schema),
+                            Op.put(ByteString.copyFromUtf8("map:compacted/rope"), price)))
+                    .join();
+            blocked.join();
+            empty("compacted");
+            keys.compact(CLUSTER.client().status().revision()).join();
+            resumed.complete(true);
+
+            Await.until(() -> watch.ended().isDone() || seen.size() > 1);
+            assertThat(seen).containsExactly(Map.of("nail", INSERTED), Map.of());
+        }
+    }
+
+    @Test
+    void theStoredFormIsThatOfTheFixture() throws IOException {
+        map("fixture", Price.class).put("rope", PRICE);
+        byte[] stored = CLUSTER.entries(SCHEMAS + "fixture").get(0).value().toByteArray();
+        try (InputStream fixture = getClass().getResourceAsStream("/temporary-map-schema-1.txt")) {
+            assertThat(HexFormat.of().formatHex(stored))
+                    .isEqualTo(new String(fixture.readAllBytes(), StandardCharsets.US_ASCII).strip());
+        }
     }
 
     @Test

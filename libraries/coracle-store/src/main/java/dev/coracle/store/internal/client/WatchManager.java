@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -58,6 +59,11 @@ public final class WatchManager {
         Subscription watch = new Subscription(span, onContent, onEvents);
         watch.begin(() -> watch.load(onContent));
         return watch;
+    }
+
+    /** Thrown by a listener of {@link #mirror} to receive the current content instead of what it was given. */
+    public static final class OutdatedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
     }
 
     public void close() {
@@ -170,6 +176,8 @@ public final class WatchManager {
                             } else {
                                 onFailure(failure, again);
                             }
+                        } catch (OutdatedException e) {
+                            load(Objects.requireNonNull(onContent));
                         } catch (Throwable thrown) {
                             fail(thrown);
                         }

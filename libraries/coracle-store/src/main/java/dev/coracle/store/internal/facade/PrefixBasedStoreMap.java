@@ -318,8 +318,9 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     }
 
     private CompletableFuture<Result.Get> read(Span span, Consistency level) {
-        CompletableFuture<Result.Get> found = keys.withConsistency(level).get(Op.get(span));
-        return schema == null ? found : schema.afterRead(found, level);
+        Keys view = keys.withConsistency(level);
+        Op.Get get = Op.get(span);
+        return schema == null ? view.get(get) : schema.read(() -> view.get(get), level);
     }
 
     private CompletableFuture<Result.Put> write(Op.Put put) {
