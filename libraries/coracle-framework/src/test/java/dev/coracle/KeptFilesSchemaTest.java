@@ -99,6 +99,22 @@ class KeptFilesSchemaTest {
         assertThat(addTen(first)).isEqualTo("30 restored");
     }
 
+    @Test
+    void filesThatAReceivedSnapshotHasReplacedDoNotRestrictTheNextRelease() throws Exception {
+        try (var first = loader(compile(FIRST, true, false));
+                var swapped = loader(compile(SWAPPED, true, false));
+                var leader = member(first, "leader").start()) {
+            leader.propose(10L).join();
+            try (var joiner = member(first, "joiner").join(leader.raftAddress()).start()) {
+                joiner.propose(10L).join();
+                joiner.snapshot().join();
+            }
+            try (var joiner = member(swapped, "joiner").start()) {
+                assertThat(joiner.propose(10L).join()).isEqualTo(30);
+            }
+        }
+    }
+
     private Path compile(String fields, boolean inFile, boolean inSnapshots) throws Exception {
         Path release = Files.createTempDirectory(root, "release");
         String source = SOURCE.formatted(fields, fields.replace("long ", ""), inFile, inSnapshots);
@@ -109,21 +125,28 @@ class KeptFilesSchemaTest {
     }
 
     /** Runs a release for one command, and returns the description of its state. */
-    @SuppressWarnings("unchecked")
     private String addTen(Path release) throws Exception {
-        try (var loader = new URLClassLoader(new URL[] {release.toUri().toURL()})) {
-            var machine = (StateMachine<Long, Long>)
-                    loader.loadClass("Account").getConstructor().newInstance();
-            try (var raft = Raft.builder(machine, Codec.int64(), Codec.int64())
-                    .raftAddress("127.0.0.1:0")
-                    .segmentBytes(64 << 10)
-                    .tickInterval(Duration.ofMillis(20))
-                    .requestTimeout(Cluster.PATIENCE)
-                    .dataDirectory(root.resolve("data"))
-                    .start()) {
-                raft.propose(10L).join();
-                return raft.read(Object::toString).join();
-            }
+        try (var loader = loader(release);
+                var raft = member(loader, "data").start()) {
+            raft.propose(10L).join();
+            return raft.read(Object::toString).join();
         }
+    }
+
+    private static URLClassLoader loader(Path release) throws Exception {
+        return new URLClassLoader(new URL[] {release.toUri().toURL()});
+    }
+
+    @SuppressWarnings("unchecked")
+    private RaftBuilder<Long, Long, StateMachine<Long, Long>> member(ClassLoader release, String name)
+            throws Exception {
+        var machine = (StateMachine<Long, Long>)
+                release.loadClass("Account").getConstructor().newInstance();
+        return Raft.builder(machine, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .segmentBytes(64 << 10)
+                .tickInterval(Duration.ofMillis(20))
+                .requestTimeout(Cluster.PATIENCE)
+                .dataDirectory(root.resolve(name));
     }
 }

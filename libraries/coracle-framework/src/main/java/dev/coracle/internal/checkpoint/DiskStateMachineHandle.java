@@ -4,6 +4,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.records.RecordCodecScope;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.LogText;
 import java.io.IOException;
@@ -37,7 +38,8 @@ final class DiskStateMachineHandle {
     /** Closes the state machine if it is open, and then changes its directory. */
     void prepare(Path directory, DirectoryChange change) throws StorageException {
         try {
-            close();
+            // The files that close writes are discarded, so their records do not count as stored.
+            RecordCodecScope.run((type, decoding) -> {}, this::close);
         } catch (Exception e) {
             throw failure("the state machine cannot be closed for a restore", e, "Restart the member");
         }
