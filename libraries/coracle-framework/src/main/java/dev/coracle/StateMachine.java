@@ -63,7 +63,8 @@ public interface StateMachine<C, R extends @Nullable Object> {
      *
      * <p>A member that begins without a snapshot first takes one on trial, on the apply thread, and restores it if it is
      * small. A class with fields must read from the stream, even if it has no state. Otherwise it cannot start a new
-     * cluster or group, and its snapshots fail in an existing one.
+     * cluster or group, and its snapshots fail in an existing one. They also fail while all of them are empty although
+     * commands change fields. Transient fields do not count.
      */
     void restore(InputStream in) throws IOException;
 

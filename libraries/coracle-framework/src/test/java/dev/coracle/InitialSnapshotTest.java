@@ -54,7 +54,7 @@ class InitialSnapshotTest {
         @Override
         public PinnedState snapshot() {
             if (failsSnapshots) {
-                throw new UnsupportedOperationException("no snapshots");
+                throw new IllegalStateException("no snapshots");
             }
             calls.add("snapshot");
             long sum = value();

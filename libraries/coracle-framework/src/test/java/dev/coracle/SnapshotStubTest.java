@@ -11,6 +11,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A state machine whose snapshots cannot hold its state never loses its log. */
 @Timeout(60)
@@ -27,7 +30,7 @@ class SnapshotStubTest {
         READS,
         IGNORES,
         UNSUPPORTED,
-        /** Passes for a class without state, so that a stub can create a directory as it could in earlier releases. */
+        /** Passes the trial, so that a stub can create a directory as it could in earlier releases. */
         DISCARDS
     }
 
@@ -76,11 +79,67 @@ class SnapshotStubTest {
         public void close() {}
     }
 
-    private static class Stateless implements StateMachine<Long, Long> {
-        private static final long FACTOR = 2;
+    /** Keeps its sum across clean restarts, and reads its snapshots. */
+    private static final class KeptSum extends Sum implements InPlaceStateMachine<Long, Long> {
+        private Path file = Path.of("");
+
+        KeptSum(boolean writes) {
+            super(writes, writes ? Restore.READS : Restore.DISCARDS);
+        }
+
+        @Override
+        public void open(Path directory) throws IOException {
+            file = directory.resolve("sum");
+            sum = Files.exists(file) ? Long.parseLong(Files.readString(file)) : 0;
+        }
+
+        @Override
+        public void close() throws IOException {
+            Files.writeString(file, Long.toString(sum));
+        }
+    }
+
+    /** Is correct, and writes no bytes while it is empty. The number 0 empties it. */
+    private static final class Numbers implements StateMachine<Long, Long> {
+        private final List<Long> numbers = new ArrayList<>();
 
         @Override
         public Long apply(Long number) {
+            if (number == 0) {
+                numbers.clear();
+            } else {
+                numbers.add(number);
+            }
+            return (long) numbers.size();
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            List<Long> pinned = List.copyOf(numbers);
+            return out -> {
+                for (long number : pinned) {
+                    out.write((int) number);
+                }
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            numbers.clear();
+            for (byte number : in.readAllBytes()) {
+                numbers.add((long) number);
+            }
+        }
+    }
+
+    private static class Stateless implements StateMachine<Long, Long> {
+        private static final long FACTOR = 2;
+
+        transient long calls;
+
+        @Override
+        public Long apply(Long number) {
+            calls++;
             return FACTOR * number;
         }
 
@@ -169,6 +228,59 @@ class SnapshotStubTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFounderWithoutSnapshotCodeIsRefused(boolean returnsNull) {
+        assertRefused(builder("a", new Sum(false, Restore.IGNORES) {
+            @Override
+            public PinnedState snapshot() {
+                if (returnsNull) {
+                    return null;
+                }
+                throw new UnsupportedOperationException();
+            }
+        }));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEmptySnapshotOfAChangedStateFails(boolean inPlace) throws Exception {
+        for (long sum = 1; sum <= 3; sum++) {
+            try (var raft = builder("a", inPlace ? new KeptSum(false) : new Sum(false, Restore.DISCARDS))
+                    .start()) {
+                assertThat(raft.propose(1L).join()).isEqualTo(sum);
+                assertThatThrownBy(() -> raft.snapshot().join()).hasMessageContaining("snapshot writes nothing");
+                assertThat(raft.status().warnings()).anyMatch(warning -> warning.contains("the log grows"));
+            }
+        }
+    }
+
+    /** The corrected class could not read the old snapshot, so this passes only if the files are reused. */
+    @Test
+    void aCorrectedSnapshotSavesTheFilesOfAStub() throws Exception {
+        try (var raft = builder("a", new KeptSum(false)).start()) {
+            raft.propose(1L).join();
+        }
+        try (var raft = builder("a", new KeptSum(true)).start()) {
+            raft.propose(1L).join();
+            raft.snapshot().join();
+        }
+        Files.delete(root.resolve("a/state/work/sum"));
+        try (var raft = builder("a", new KeptSum(true)).start()) {
+            assertThat(raft.propose(1L).join()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void anEmptyStateMayHaveAnEmptySnapshot() throws Exception {
+        try (var raft = builder("a", new Numbers()).start()) {
+            for (List<Long> commands : List.of(List.of(1L, 0L), List.of(1L), List.of(0L))) {
+                commands.forEach(command -> raft.propose(command).join());
+                raft.snapshot().join();
+            }
+        }
+    }
+
     @Test
     void aSnapshotWithStateIsNotIgnored() throws Exception {
         try (var raft = builder("a", new Sum(true, Restore.READS)).start()) {
@@ -182,9 +294,8 @@ class SnapshotStubTest {
     @EnumSource(names = {"NATIVE", "RAFT_RS"})
     void aClassWithoutStateTakesSnapshotsAndIsJoined(Dialect dialect) throws Exception {
         try (var first = builder("a", new Stateless()).dialect(dialect).start();
-                var second = builder("b", new Sum(false, Restore.DISCARDS))
-                        .join(first.raftAddress())
-                        .start()) {
+                var second =
+                        builder("b", new Stateless()).join(first.raftAddress()).start()) {
             first.propose(1L).join();
             first.snapshot().join();
             second.snapshot().join();

@@ -425,7 +425,7 @@ class RaftAutoConfigurationTest {
     static final class Texts implements StateMachine<Texts.Put, String> {
         record Put(String text) {}
 
-        private String last;
+        private transient String last;
 
         @Override
         public String apply(Put command) {

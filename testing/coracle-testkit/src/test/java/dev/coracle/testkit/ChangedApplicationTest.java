@@ -135,7 +135,7 @@ class ChangedApplicationTest {
             return new Payer(events) {
                 @Override
                 public PinnedState snapshot() {
-                    throw new UnsupportedOperationException("the test allows no snapshot");
+                    throw new IllegalStateException("the test allows no snapshot");
                 }
             };
         }

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
@@ -122,7 +121,10 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
         addCaller();
         boolean copies = !onDisk && initial.needsCopy();
         boolean isInitial = !changed;
-        PinnedState pinned = Objects.requireNonNull(delegate.snapshot(), "snapshot() returned null");
+        PinnedState pinned = delegate.snapshot();
+        if (pinned == null) {
+            throw new UnsupportedOperationException("snapshot() returned null");
+        }
         return new PinnedState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {

@@ -123,9 +123,6 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
         if (!head.records().equals(currentSchemaWith(head.records().below(WriterSchema.SNAPSHOT)))) {
             return "the state machine's records have changed";
         }
-        if (head.state().snapshotBytes() == 0) {
-            return "an earlier release has not checked whether the state machine can restore its snapshots";
-        }
         long first = head.state().snapshot().index() + 1;
         long last = head.state().applied().index();
         return skippedIndexes.stream().anyMatch(index -> first <= index && index <= last)

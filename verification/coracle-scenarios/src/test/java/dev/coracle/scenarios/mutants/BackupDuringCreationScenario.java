@@ -23,7 +23,7 @@ public final class BackupDuringCreationScenario {
             GroupType.of("sender", group -> new Sender(), Codec.utf8(), Codec.utf8());
 
     private final class Sender implements ActiveStateMachine<String, String> {
-        private volatile boolean blocksSnapshots;
+        private transient volatile boolean blocksSnapshots;
 
         @Override
         public String apply(String command, Effects<String> effects) {
