@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -320,6 +321,22 @@ class RecordSchemasTest {
                 .containsExactly("Pay[cents=1000, discount=200]");
     }
 
+    @Test
+    void aMemberThatHasStoppedAtAnUnknownFieldRefusesAnotherFieldInItsPlace() throws Exception {
+        var leader = start(member(0, Tipped.Pay.class));
+        start(member(1, Pay.class).join(addresses.get(0)).learner(true)).close();
+        leader.close();
+        start(member(0, Tipped.Pay.class)).propose(new Tipped.Pay(1000, 200)).join();
+        try (var old = start(member(1, Pay.class))) {
+            old.stopped().join();
+        } catch (StartException early) {
+            assertThat(early).hasMessageContaining("decode");
+        }
+
+        refusedFor("Pay.discount is in the place of", () -> start(member(1, Discounted.Pay.class)));
+        assertThat(lines(start(member(1, Tipped.Pay.class)))).containsExactly("Pay[cents=1000, tip=200]");
+    }
+
     private static String awaitDecline(Raft<?, ?, ?> member, String change) {
         Await.until(() -> member.status().warnings().toString().contains(change));
         assertThat(member.stopped()).isNotDone();
@@ -370,10 +387,65 @@ class RecordSchemasTest {
 
     interface Orders {
         record Key(long id, String region) {}
+
+        record Created(long id, long cents) {}
     }
 
     interface Users {
         record Key(String region, long id) {}
+
+        record Created(long id, String name) {}
+    }
+
+    private static final byte[] ORDER = Codec.records(Orders.Created.class).encode(new Orders.Created(1, 500));
+    private static final byte[] USER = Codec.records(Users.Created.class).encode(new Users.Created(2, "ann"));
+
+    /** Returns a state machine that passes each command to the given function. */
+    private static ValueStateMachine<Long, Long, Long> calling(UnaryOperator<Long> function) {
+        return new ValueStateMachine<>(
+                0L, Codec.int64(), (same, n) -> new ValueStateMachine.Next<>(same, function.apply(n)));
+    }
+
+    @Test
+    void anUnchangedProgramMayDecodeNamesakesThatOthersHaveEncoded() throws Exception {
+        UnaryOperator<Long> decode = n -> n == 1
+                ? Codec.records(Orders.Created.class).decode(ORDER).id()
+                : Codec.records(Users.Created.class).decode(USER).id();
+        for (int run = 0; run < 2; run++) {
+            try (var raft = start(member(0, calling(decode)))) {
+                raft.propose(1L).join();
+                if (run == 1) {
+                    raft.snapshot().join();
+                }
+            }
+        }
+
+        assertThat(start(member(0, calling(decode))).propose(2L).join()).isEqualTo(2);
+    }
+
+    @Test
+    void anUnchangedFollowerTakesASnapshotAfterAReadHasUsedANamesake() throws Exception {
+        UnaryOperator<Long> encode =
+                n -> (long) Codec.records(Orders.Created.class).encode(new Orders.Created(n, 500)).length;
+        var leader = start(member(0, calling(encode)).catchUpEntries(1));
+        start(member(1, calling(encode)).join(addresses.get(0)).learner(true)).close();
+        for (long i = 0; i < 5; i++) {
+            leader.propose(i).join();
+        }
+        leader.snapshot().join();
+        leader.close();
+
+        var follower = start(member(1, calling(encode)));
+        follower.read(
+                        Consistency.STALE,
+                        any -> Codec.records(Users.Created.class).encode(new Users.Created(2, "ann")))
+                .join();
+        start(member(0, calling(encode)).catchUpEntries(1));
+
+        var read = follower.read(any -> true);
+        Await.until(
+                () -> read.isDone() || follower.status().warnings().toString().contains("declines"));
+        assertThat(read).isCompletedWithValue(true);
     }
 
     @Test
@@ -469,6 +541,37 @@ class RecordSchemasTest {
                 "Counts.free moved",
                 () -> start(member(1, new Stock<>(Reordered.Counts.class, new Reordered.Counts(0, 0)))
                         .join(addresses.get(0))));
+    }
+
+    @Test
+    void aJoinerChecksTheClassesThatItHasUsedInOpen() throws Exception {
+        class Seeded<T> extends Stock<Pay> implements DiskStateMachine<Long, Long> {
+            private final Runnable seed;
+
+            Seeded(Class<T> type, T row) {
+                super(Pay.class, new Pay(0));
+                seed = () -> Codec.records(type).encode(row);
+            }
+
+            @Override
+            public void open(Path files) {
+                seed.run();
+            }
+
+            @Override
+            public void checkpoint(Path files) throws IOException {
+                Files.writeString(Files.createDirectories(files).resolve("rows"), "rows");
+            }
+
+            @Override
+            public void close() {}
+        }
+        start(member(0, new Seeded<>(Counts.class, new Counts(100, 3))))
+                .propose(1L)
+                .join();
+
+        var swapped = new Seeded<>(Reordered.Counts.class, new Reordered.Counts(3, 100));
+        refusedFor("Counts.free moved", () -> start(member(1, swapped).join(addresses.get(0))));
     }
 
     @Test

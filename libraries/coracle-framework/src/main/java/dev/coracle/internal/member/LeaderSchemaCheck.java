@@ -45,7 +45,6 @@ final class LeaderSchemaCheck implements Transport.Inbound {
      */
     private record Verdict(
             long term,
-
             @Nullable SchemaConflict conflict,
             @Nullable String declined) {}
 
@@ -236,6 +235,7 @@ final class LeaderSchemaCheck implements Transport.Inbound {
             return;
         }
         if (newest.term() > verdict.term) {
+            schema.file().onLeader(leader);
             verdict = new Verdict(newest.term(), gate.conflictWith(leader), null);
         }
         boolean readable = isEmpty || !hasSnapshot || admitSnapshot(leader, newest);

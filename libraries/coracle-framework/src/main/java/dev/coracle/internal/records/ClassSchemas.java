@@ -15,8 +15,9 @@ public final class ClassSchemas {
      * The result of a comparison of some classes with those that wrote the data.
      *
      * @param successors the new name of each class that was renamed or moved, by its recorded name
+     * @param hasUnknown whether some class is neither recorded nor has replaced one
      */
-    public record Comparison(SchemaChanges changes, Map<String, String> successors) {}
+    public record Comparison(SchemaChanges changes, Map<String, String> successors, boolean hasUnknown) {}
 
     private ClassSchemas() {}
 
@@ -54,30 +55,39 @@ public final class ClassSchemas {
         CodecSchema written = writer.snapshots().plus(writer.stored());
         List<SchemaCompatibilityChecker.Change> changes = new ArrayList<>();
         Map<String, String> successors = new HashMap<>();
+        boolean hasUnknown = false;
         for (Class<?> reader :
                 readers.stream().sorted(Comparator.comparing(Class::getName)).toList()) {
             CodecSchema current = of(List.of(reader));
             CodecSchema.Type type = current.typeOf(current.codecs().get(0));
             boolean isRecorded = written.has(reader.getName());
-            written.codecs().stream()
+            CodecSchema.Part original = written.codecs().stream()
                     .filter(part -> isRecorded
                             ? part.name().equals(reader.getName())
                             : !inUse.contains(part.name())
-                                    && (isGone(written, part, reader)
-                                            ? resembles(written.typeOf(part), type)
-                                            : decoding && isCopy(written.typeOf(part), type, writer.isComplete())))
+                                    && hasReplaced(
+                                            type,
+                                            written.typeOf(part),
+                                            isGone(written, part, reader),
+                                            decoding,
+                                            writer.isComplete(),
+                                            writer.snapshots().has(part.name())))
                     .min(Comparator.comparing((CodecSchema.Part part) ->
                                     !written.typeOf(part).name().equals(type.name()))
                             .thenComparingInt(
                                     part -> changes(written, part, current).size()))
-                    .ifPresent(part -> {
-                        changes.addAll(changes(written, part, current));
-                        if (!isRecorded && isGone(written, part, reader)) {
-                            successors.put(part.name(), reader.getName());
-                        }
-                    });
+                    .orElse(null);
+            if (original == null) {
+                hasUnknown = true;
+                continue;
+            }
+            changes.addAll(changes(written, original, current));
+            if (!isRecorded && isGone(written, original, reader)) {
+                successors.put(original.name(), reader.getName());
+            }
         }
-        return new Comparison(new SchemaChanges(changes.stream().distinct().toList()).misreading(), successors);
+        return new Comparison(
+                new SchemaChanges(changes.stream().distinct().toList()).misreading(), successors, hasUnknown);
     }
 
     private static boolean isGone(CodecSchema written, CodecSchema.Part codec, Class<?> reader) {
@@ -87,31 +97,34 @@ public final class ClassSchemas {
                         .isEmpty();
     }
 
-    /** Returns whether a type has the simple name of a deleted one, or at least half of its fields. */
-    private static boolean resembles(CodecSchema.Type written, CodecSchema.Type type) {
-        return written.name().equals(type.name()) || hasHalfOf(written, type);
-    }
-
     /**
-     * Returns whether a type that has never encoded a value is a changed copy of one that still exists.
+     * Returns whether an unrecorded type has evidently replaced a recorded one. A wrong guess stops a correct program,
+     * so a slight resemblance counts only if the type decodes data that it cannot have encoded.
      *
-     * @param isComplete whether all classes that have written the data are recorded. If not, the type may be one of them
+     * @param isComplete whether all classes that have written the data are recorded
+     * @param inSnapshots whether snapshots have used the recorded type
      */
-    private static boolean isCopy(CodecSchema.Type written, CodecSchema.Type type, boolean isComplete) {
-        return written.name().equals(type.name())
-                && (isComplete
-                        ? hasHalfOf(written, type)
-                        : sharedFields(written, type) == written.parts().size());
-    }
-
-    private static boolean hasHalfOf(CodecSchema.Type written, CodecSchema.Type type) {
-        return 2 * sharedFields(written, type) >= Math.max(1, written.parts().size());
-    }
-
-    private static long sharedFields(CodecSchema.Type written, CodecSchema.Type type) {
-        return SchemaCompatibilityChecker.names(written.parts()).stream()
-                .filter(SchemaCompatibilityChecker.names(type.parts())::contains)
-                .count();
+    private static boolean hasReplaced(
+            CodecSchema.Type type,
+            CodecSchema.Type written,
+            boolean isGone,
+            boolean decoding,
+            boolean isComplete,
+            boolean inSnapshots) {
+        List<String> fields = SchemaCompatibilityChecker.names(type.parts());
+        List<String> oldFields = SchemaCompatibilityChecker.names(written.parts());
+        long shared = oldFields.stream().filter(fields::contains).count();
+        boolean hasHalf = 2 * shared >= Math.max(1, oldFields.size());
+        boolean isNamesake = written.name().equals(type.name());
+        if (isGone) {
+            boolean hasAll = shared >= 2 && shared == Math.min(fields.size(), oldFields.size());
+            return isNamesake || hasAll || (hasHalf && decoding && (isComplete || inSnapshots));
+        }
+        // The original still exists, so the type is either a changed copy, or another class with data of its own.
+        boolean isReordered = fields.size() == oldFields.size() && !fields.equals(oldFields);
+        return decoding
+                && isNamesake
+                && (isComplete ? hasHalf : shared == oldFields.size() && (inSnapshots || isReordered));
     }
 
     private static List<SchemaCompatibilityChecker.Change> changes(

@@ -42,9 +42,12 @@ public interface MemberSchemaStore {
      */
     void onRefusedData();
 
+    /** Notes the types and fields that only the leader has, for {@link #onUndecodableData}. */
+    void onLeader(WriterSchema leader);
+
     /**
-     * Stores the previous start's schema again if the application has removed some types or fields. Called when the
-     * member has failed to decode its data. The data probably still contains them, so the schema must keep listing
+     * Stores the types and fields that the previous start or a leader had, and that the application lacks. Called when
+     * the member has failed to decode its data. The data probably contains them, so the schema must keep listing
      * them, or a later release could reuse their positions.
      */
     void onUndecodableData();
