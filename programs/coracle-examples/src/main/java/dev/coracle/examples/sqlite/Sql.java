@@ -6,10 +6,12 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,9 @@ public final class Sql {
             this(statements, false, false);
         }
     }
+
+    /** A command that stores a part of a migration. The last part, whose number equals the count, runs them all. */
+    public record Part(String migrationId, int number, int count, Transaction content) implements Request {}
 
     /** One SQL statement, with a value for each {@code ?}. A {@code SELECT} is sent as a query. */
     public record Statement(String text, List<Value> values) implements Request {
@@ -96,6 +101,8 @@ public final class Sql {
     /** The {@code applicationVersion} of a member. Version 0 has no migrations, triggers or time functions. */
     public static final int VERSION = 1;
 
+    private static final int PART_BYTES = 256 << 10;
+
     private Sql() {}
 
     /**
@@ -144,19 +151,45 @@ public final class Sql {
         return new Transaction(SqlRules.statementsOfScript(script), true, true);
     }
 
+    /** Splits a {@link #migration} into commands that fit into log entries. Propose them one after another. */
+    public static List<Part> migrationInParts(String script) {
+        List<List<Statement>> groups = new ArrayList<>();
+        int bytes = 0;
+        for (Statement statement : migration(script).statements()) {
+            int size = REQUESTS.encode(statement).length;
+            bytes += size;
+            if (groups.isEmpty() || bytes > PART_BYTES) {
+                groups.add(new ArrayList<>());
+                bytes = size;
+            }
+            groups.get(groups.size() - 1).add(statement);
+        }
+        String id = UUID.randomUUID().toString();
+        List<Part> parts = new ArrayList<>();
+        groups.forEach(
+                group -> parts.add(new Part(id, parts.size() + 1, groups.size(), new Transaction(group, true, true))));
+        return parts;
+    }
+
     /** Refuses a command that could have different results on different members, or could stop them. */
     public static void checkCommand(Request request) {
-        if (!(request instanceof Transaction transaction)) {
+        if (request instanceof Statement) {
             throw new CommandRefusedException("a command must be a transaction. Use Sql.transaction or Sql.migration");
         }
+        Transaction transaction = transactionOf(request);
         transaction.statements().forEach(statement -> SqlRules.checkCommand(statement, transaction));
+    }
+
+    static Transaction transactionOf(Request command) {
+        return command instanceof Part part ? part.content() : (Transaction) command;
     }
 
     /** Returns the application version that a command needs. */
     public static int commandVersion(Request request) {
         if (!(request instanceof Transaction command)) {
-            return 0;
+            return request instanceof Part ? 1 : 0;
         }
-        return command.strict() || command.statements().stream().anyMatch(SqlRules::isNew) ? 1 : 0;
+        boolean hasNewFields = command.strict() || command.migration();
+        return hasNewFields || command.statements().stream().anyMatch(SqlRules::isNew) ? 1 : 0;
     }
 }

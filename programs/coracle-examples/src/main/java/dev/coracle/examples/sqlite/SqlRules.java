@@ -17,7 +17,7 @@ final class SqlRules {
     private record Rule(Pattern pattern, String reason) {}
 
     private static final Pattern STATEMENTS = Pattern.compile("^ ((with .*? \\) )?(insert|replace|update|delete)"
-            + "|(create|drop) (table|view|trigger|index)|create unique index|alter table|reindex) ");
+            + "|(create|drop) (table|view|trigger|(unique )?index)|alter table|reindex|pragma user_version) ");
 
     /** The functions that have the same result on every machine, apart from the time functions. */
     private static final Set<String> FUNCTIONS = Set.of("""
@@ -48,7 +48,8 @@ final class SqlRules {
     private static final List<Rule> RULES = List.of(
             rule("^ create (temp|" + IN_TEMP + ")", "a restart loses TEMP objects. Create an ordinary one"),
             rule("^ create virtual ", "errors in a virtual table can stop all members. Use an ordinary table"),
-            rule("^ pragma ", "a PRAGMA changes one connection. Set it in SqliteWriter's constructor"),
+            rule("^ pragma (?!user_version = \\d+ $)", "this PRAGMA is local. Leave it out, or set it in SqliteWriter"),
+            rule("^(?! drop ).* [\"']?coracle_parts ", "coracle_parts holds an unfinished migration. Only drop it"),
             rule("^ begin ", "a command is one transaction. Leave BEGIN out, or end the script with COMMIT"),
             rule("^ (commit|end|rollback|savepoint|release) ", "a command is one transaction. Leave this out"),
             rule("^ (attach|detach) ", "other files are not replicated. Load their dumps with Sql.migration"),
@@ -70,9 +71,15 @@ final class SqlRules {
 
     static final Pattern DROP_TABLE = Pattern.compile("^ drop table ");
     static final Pattern CREATE_AS = Pattern.compile("^ create table (if not exists )?(\\S+ \\. )?\\S+ as ");
+
+    /** Matches double quotes in an index or a generated column. */
     static final Pattern QUOTES_IN_INDEX = Pattern.compile("^ (create (unique )?index [^(]*+"
-            + "|(create|alter) table (?!(if not exists )?\\S+ as )(?>.*? as (?=\\()))\\(.* \""); // Or a
-    // generated column.
+            + "|(create|alter) table (?!(if not exists )?\\S+ as )(?>.*? as (?=\\()))\\(.* \"");
+
+    private static final Pattern INDEX_OF_COLUMNS =
+            Pattern.compile("^ create (unique )?index [^(]*+\\([\\w\"~, ]*+\\) $");
+    static final Pattern ADD_COLUMN =
+            Pattern.compile("^ alter table (?:\\S+ \\. )?[\"']?(\\S+) add (?:column )?[\"']?(\\S+) ");
 
     /** The lines of a script that a migration replaces, or that only hold the query planner's statistics. */
     private static final Pattern SKIPPED = Pattern.compile("^ (analyze|(insert into|delete from) \"?sqlite_stat\\d"
@@ -138,7 +145,7 @@ final class SqlRules {
             throw new CommandRefusedException("a transaction is no query. Propose it instead");
         }
         SqlTokens sql = single(query);
-        refuseIf(!sql.has(QUERY), sql, "a query must be a SELECT. Propose a transaction instead");
+        refuseIf(!sql.has(QUERY) || sql.has(STATEMENTS), sql, "a query must be a SELECT. Propose a transaction");
         refuseIf(sql.has(UNSAFE_CALL), sql, "a function in this query can crash a member. Use format() to pad text");
         return query;
     }
@@ -146,7 +153,8 @@ final class SqlRules {
     static void checkCommand(Sql.Statement statement, Sql.Transaction command) {
         SqlTokens sql = single(statement);
         RULES.forEach(rule -> refuseIf(sql.has(rule.pattern()), sql, rule.reason()));
-        refuseIf(!sql.has(STATEMENTS), sql, "a command may only change rows and the schema. Send a SELECT as a query");
+        boolean isListed = sql.has(STATEMENTS) || (command.migration() && sql.has(QUERY));
+        refuseIf(!isListed, sql, "a command may only change rows and the schema. Send a SELECT as a query");
         for (Matcher call = CALLS.matcher(sql.tokens()); call.find(); ) {
             String name = call.group(1);
             boolean listed = FUNCTIONS.contains(name) || SqliteTimeFunctions.NAMES.contains(name);
@@ -156,8 +164,10 @@ final class SqlRules {
         refuseIf(sql.has(BuiltIn.TABLES), sql, "SQLite's own and virtual tables may differ. Read them in a query");
         boolean mayWrite = command.migration() && !sql.tokens().matches(" (create|alter) .*");
         refuseIf(!mayWrite && sql.has(SEQUENCE_WRITE), sql, "write sqlite_sequence in Sql.migration, outside triggers");
-        refuseIf(!command.migration() && sql.has(DROP_TABLE), sql, "DROP TABLE could cascade. Use Sql.migration");
-        refuseIf(!command.strict() && needsStrict(sql), sql, "an old client cannot send this safely. Upgrade it");
+        refuseIf(
+                !command.migration() && sql.has(DROP_TABLE), sql, "DROP TABLE could cascade. Upgrade to Sql.migration");
+        boolean isUnchecked = !command.strict() && needsStrict(sql) && !sql.has(INDEX_OF_COLUMNS);
+        refuseIf(isUnchecked, sql, "an old client cannot send this safely. Upgrade it");
     }
 
     private static SqlTokens single(Sql.Statement statement) {

@@ -14,11 +14,9 @@ import java.util.regex.Pattern;
  *     remain, so {@code DROP TABLE [a b]} becomes {@code drop table "a~b}, and {@code 'it'} becomes {@code 'it}
  */
 record SqlTokens(String text, String tokens) {
-    private static final Pattern TOKEN = Pattern.compile(
-            "(?s)([\\s\\uFEFF]++|--[^\\n]*+|/\\*.*?(?:\\*/|\\z))"
-                    + "|((?:'[^']*+')++|(?:\"[^\"]*+\")++|(?:`[^`]*+`)++|\\[[^]]*+])|['\"`\\[].*+" // Quoted, or
-                    // unterminated.
-                    + "|\\?\\d*+|[$@:#](?:[\\w$\\P{ASCII}]|::)++(?:\\([^\\s)]*+\\)?)?|[\\w$\\P{ASCII}]++|."); // Parameter, word.
+    private static final Pattern TOKEN = Pattern.compile("(?s)([\\s\\uFEFF]++|--[^\\n]*+|/\\*.*?(?:\\*/|\\z))"
+            + "|((?:'[^']*+')++|(?:\"[^\"]*+\")++|(?:`[^`]*+`)++|\\[[^]]*+])|['\"`\\[].*+" // Quoted.
+            + "|\\?\\d*+|[$@:#](?:[\\w$\\P{ASCII}]|::)++(?:\\([^\\s)]*+\\)?)?|[\\w$\\P{ASCII}]++|.");
     private static final Pattern UNFINISHED_TRIGGER = Pattern.compile(" create (temp\\w* )?trigger .*+(?<! ; end )");
     private static final Pattern NO_LETTER = Pattern.compile("\\W");
 

@@ -62,7 +62,7 @@ public final class SqliteStateMachine
     @Override
     public Sql.Result apply(Sql.Request command, EntryInfo entry) {
         try {
-            long changed = writer.apply((Sql.Transaction) command, entry);
+            long changed = writer.apply(command, entry);
             readers.limitLog();
             return new Sql.Result(changed, List.of(), Set.of());
         } catch (SQLException e) {

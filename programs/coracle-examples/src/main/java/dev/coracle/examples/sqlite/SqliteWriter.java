@@ -1,10 +1,15 @@
 package dev.coracle.examples.sqlite;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteLimits;
@@ -22,7 +27,8 @@ final class SqliteWriter implements AutoCloseable {
     // Each of these queries returns the reason for a refusal, or no row.
     private static final String BROKEN_KEY = """
             SELECT format('a row of %s would refer to a missing row of %s. Nothing cascades in a migration or with \
-            DROP TABLE, so delete or update that row too', "table", parent) FROM pragma_foreign_key_check ORDER BY 1""";
+            DROP TABLE, so change that row too. To rebuild a table, rename the new one, not the old one',
+            "table", parent) FROM pragma_foreign_key_check ORDER BY 1""";
     private static final String BAD_SEQUENCE = """
             SELECT 'sqlite_sequence must only hold integers below 2^62' FROM sqlite_sequence
             WHERE typeof(seq) <> 'integer' OR max(seq, rowid) >= 1 << 62""";
@@ -32,6 +38,7 @@ final class SqliteWriter implements AutoCloseable {
 
     private final SQLiteConnection connection;
     private final SqliteTimeFunctions timeFunctions;
+    private boolean version1; // Whether the command cannot have been logged by version 0.
     private boolean foreignKeys;
     private boolean usedLastRowId;
 
@@ -56,16 +63,17 @@ final class SqliteWriter implements AutoCloseable {
      *
      * @throws SQLException if this member's disk or memory has failed
      */
-    synchronized long apply(Sql.Transaction command, EntryInfo entry) throws SQLException {
+    synchronized long apply(Sql.Request request, EntryInfo entry) throws SQLException {
+        Sql.Transaction command = Sql.transactionOf(request);
         timeFunctions.setTime(entry.time().orElse(null));
-        boolean limited = command.strict() || entry.requiredApplicationVersion() > 0;
-        connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LIKE_PATTERN_LENGTH, limited ? MAX_PATTERN_BYTES : 50_000);
+        version1 = command.strict() || entry.requiredApplicationVersion() > 0;
+        connection.setLimit(SQLiteLimits.SQLITE_LIMIT_LIKE_PATTERN_LENGTH, version1 ? MAX_PATTERN_BYTES : 50_000);
         if (foreignKeys == command.migration()) {
             foreignKeys = !foreignKeys;
             execute("PRAGMA foreign_keys = " + foreignKeys);
         }
         try {
-            long changed = run(command);
+            long changed = runCommand(request);
             execute("COMMIT");
             return changed;
         } catch (SQLException e) {
@@ -74,28 +82,86 @@ final class SqliteWriter implements AutoCloseable {
             if (isStatementError(e)) {
                 throw new CommandRefusedException(e.getMessage());
             }
-            if (e.getErrorCode() == Codes.SQLITE_FULL && isFullWithoutDisk(command)) {
+            if (e.getErrorCode() == Codes.SQLITE_FULL && isFullWithoutDisk(request)) {
                 throw new CommandRefusedException("AUTOINCREMENT has no keys left. Lower them in a migration");
             }
             throw e;
         }
     }
 
-    private long run(Sql.Transaction command) throws SQLException {
+    private long runCommand(Sql.Request request) throws SQLException {
+        Sql.Transaction command = Sql.transactionOf(request);
         long before = connection.getDatabase().total_changes();
         usedLastRowId = false;
         execute("BEGIN");
-        for (Sql.Statement statement : command.statements()) {
-            if (command.strict()) {
-                runStrictly(statement);
-            } else {
-                run(statement);
+        if (request instanceof Sql.Part part) {
+            execute("CREATE TABLE IF NOT EXISTS coracle_parts(number INTEGER PRIMARY KEY, migration, content)");
+            if (part.number() < part.count()) {
+                byte[] content = Sql.REQUESTS.encode(command);
+                run(Sql.of("REPLACE INTO coracle_parts VALUES (?, ?, ?)", part.number(), part.migrationId(), content));
+                return 0;
             }
+            runStoredParts(part);
         }
+        runStatements(command);
         if (command.migration()) {
             refuseIfFound(BROKEN_KEY);
         }
         return (int) (connection.getDatabase().total_changes() - before); // The driver reads only 32 bits.
+    }
+
+    private void runStoredParts(Sql.Part last) throws SQLException {
+        for (int number = 1; number < last.count(); number++) {
+            String query = "SELECT content FROM coracle_parts WHERE number = ? AND migration = ?";
+            byte[] content = firstValue(Sql.of(query, number, last.migrationId()));
+            if (content == null) {
+                throw refusal("part " + number + " is missing. Unless the migration has run, send all its parts again");
+            }
+            runStatements((Sql.Transaction) Sql.REQUESTS.decode(content));
+        }
+        execute("DROP TABLE coracle_parts");
+    }
+
+    private void runStatements(Sql.Transaction command) throws SQLException {
+        for (Sql.Statement statement : command.statements()) {
+            SqlTokens sql = SqlTokens.split(statement.text()).get(0);
+            boolean changesIndex = changesIndex(sql);
+            if (command.strict()) {
+                runStrictly(statement, sql);
+            } else {
+                run(statement);
+            }
+            if (changesIndex) {
+                rebuildIndexes();
+            }
+        }
+    }
+
+    private void rebuildIndexes() throws SQLException {
+        try {
+            execute("REINDEX");
+        } catch (SQLException e) {
+            if (version1 || !isStatementError(e)) { // Version 0 accepted the column, even if it broke a unique index.
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Returns whether a statement adds a column whose name an index of version 0 has as a string in double quotes.
+     * SQLite then reads it as the column, and finds the index corrupt unless it is rebuilt.
+     */
+    private boolean changesIndex(SqlTokens statement) throws SQLException {
+        Matcher added = SqlRules.ADD_COLUMN.matcher(statement.tokens());
+        if (!added.lookingAt()) {
+            return false;
+        }
+        byte[] schema = firstValue(Sql.of("SELECT group_concat(sql, char(10) || ';') FROM sqlite_schema"));
+        Pattern use =
+                Pattern.compile("^[^(]*? [\"']?\\Q" + added.group(1) + "\\E \\(.* \"\\Q" + added.group(2) + "\\E ");
+        return schema != null
+                && SqlTokens.split(new String(schema, UTF_8)).stream()
+                        .anyMatch(sql -> sql.has(SqlRules.QUOTES_IN_INDEX) && sql.has(use));
     }
 
     private void run(Sql.Statement statement) throws SQLException {
@@ -111,8 +177,7 @@ final class SqliteWriter implements AutoCloseable {
         }
     }
 
-    private void runStrictly(Sql.Statement statement) throws SQLException {
-        SqlTokens sql = SqlTokens.split(statement.text()).get(0);
+    private void runStrictly(Sql.Statement statement, SqlTokens sql) throws SQLException {
         // SQLite reads an unknown name in double quotes as a string. Adding that column later would corrupt an index.
         boolean quoted = sql.has(SqlRules.QUOTES_IN_INDEX);
         try {
@@ -141,10 +206,10 @@ final class SqliteWriter implements AutoCloseable {
      * Returns whether SQLITE_FULL recurs when nothing is written to the disk. That tells an exhausted AUTOINCREMENT
      * counter, which all members have, from a full disk.
      */
-    private boolean isFullWithoutDisk(Sql.Transaction command) throws SQLException {
+    private boolean isFullWithoutDisk(Sql.Request request) throws SQLException {
         execute("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY");
         try {
-            run(command);
+            runCommand(request);
             return false;
         } catch (SQLException e) {
             return e.getErrorCode() == Codes.SQLITE_FULL;
@@ -170,11 +235,16 @@ final class SqliteWriter implements AutoCloseable {
     }
 
     private void refuseIfFound(String query) throws SQLException {
-        try (var prepared = connection.prepareStatement(query);
+        byte[] reason = firstValue(Sql.of(query));
+        if (reason != null) {
+            throw refusal(new String(reason, UTF_8));
+        }
+    }
+
+    private byte @Nullable [] firstValue(Sql.Statement query) throws SQLException {
+        try (var prepared = query.prepare(connection);
                 var found = prepared.executeQuery()) {
-            if (found.next()) {
-                throw refusal(found.getString(1));
-            }
+            return found.next() ? found.getBytes(1) : null;
         }
     }
 

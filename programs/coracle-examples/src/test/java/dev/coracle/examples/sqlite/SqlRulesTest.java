@@ -50,6 +50,8 @@ class SqlRulesTest {
             DELETE FROM t WHERE a = '\0a'                                     | as a parameter
             ATTACH 'other' AS other                                           | Load their dumps
             PRAGMA writable_schema = ON                                       | SqliteWriter
+            PRAGMA user_version                                               | SqliteWriter
+            UPDATE "coracle_parts" SET content = 1                            | Only drop it
             COMMIT                                                            | one transaction
             VACUUM                                                            | Leave it out
             WITH n AS (SELECT 1) SELECT replace(1, 2, 3)                      | as a query
@@ -108,6 +110,7 @@ class SqlRulesTest {
                 "ALTER TABLE t ADD b AS (a = \"paid\")")) {
             assertRefused(new Sql.Transaction(List.of(Sql.of(text))), "Upgrade");
         }
+        Sql.checkCommand(new Sql.Transaction(List.of(Sql.of("CREATE INDEX \"i\" ON \"t\" (\"a\", \"b c\" DESC)"))));
         Sql.Request clock = new Sql.Transaction(List.of(Sql.of("CREATE TABLE u(at DEFAULT CURRENT_TIME)")));
         assertThat(Sql.commandVersion(clock)).isEqualTo(1);
         assertThat(Sql.commandVersion(Sql.transaction(Sql.of("DELETE FROM t WHERE a = ?", new byte[1]))))
@@ -140,10 +143,12 @@ class SqlRulesTest {
                 "BEGIN; DELETE FROM t; ROLLBACK; -- due to errors",
                 "PRAGMA writable_schema=ON; UPDATE sqlite_master SET sql = ''",
                 "PRAGMA legacy_alter_table=ON",
+                "SELECT random()",
                 "CREATE TRIGGER r AFTER DELETE ON t BEGIN UPDATE sqlite_sequence SET seq = 0; END"
             })
     void aScriptIsCheckedToo(String script) {
         assertRefused(Sql.migration(script), "The statement begins");
+        assertRefused(Sql.migrationInParts(script).get(0), "The statement begins");
     }
 
     @Test

@@ -54,7 +54,10 @@ class SqliteInProcessesTest {
         }
     }
 
-    /** The dump is the output of the sqlite3 shell. It gets a byte order mark, as from an editor on Windows. */
+    /**
+     * The dump is the output of the sqlite3 shell. It gets a byte order mark, as from an editor on Windows, and a table
+     * that is too large for one command.
+     */
     @Test
     @Tag("slow")
     void aDumpEqualsItsOriginalOnEveryMember() throws Exception {
@@ -63,13 +66,15 @@ class SqliteInProcessesTest {
         }
         String dump;
         try (InputStream in = getClass().getResourceAsStream("/sqlite/shop.sql")) {
-            dump = "\uFEFF" + new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            dump = "\uFEFF" + new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                    + "CREATE TABLE ballast(data);"
+                    + ("INSERT INTO ballast VALUES (x'" + "ab".repeat(5_000) + "');").repeat(120);
         }
         try (var client = client(addresses);
                 var original = DriverManager.getConnection("jdbc:sqlite::memory:");
                 var statement = original.createStatement()) {
             statement.executeUpdate(dump);
-            propose(client, Sql.migration(dump), "dump");
+            Sql.migrationInParts(dump).forEach(part -> propose(client, part, "part " + part.number()));
             List<String> expected = TestDatabase.content(TestDatabase.reader(original));
             for (String address : addresses) {
                 try (var member = client(List.of(address))) {
@@ -78,7 +83,7 @@ class SqliteInProcessesTest {
                             TestDatabase.column(local.query(Sql.of(query)).join());
                     Await.until(
                             address,
-                            () -> !reader.column("SELECT name FROM sqlite_schema")
+                            () -> !reader.column("SELECT name FROM sqlite_schema WHERE name = 'ballast'")
                                     .isEmpty());
                     assertThat(TestDatabase.content(reader)).isEqualTo(expected);
                 }

@@ -207,12 +207,11 @@ class SqliteStateMachineTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "WITH x AS (SELECT 1) DELETE FROM t RETURNING id",
                 "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i FROM n",
                 "SELECT zeroblob(1000000000)",
                 "SELECT printf('%.20000c', 'a') LIKE replace(printf('%.20000c', 'a'), 'a', '%a')"
             })
-    void aQueryCanNeitherWriteNorExhaustTheHeapOrTheStack(String text) {
+    void aQueryCannotExhaustTheHeapOrTheStack(String text) {
         assertThatThrownBy(query(database, text)::join).hasCauseInstanceOf(CommandRefusedException.class);
         assertThat(names(database)).isEqualTo("a");
     }

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.Function;
 
 class SqliteWriterTest {
@@ -67,6 +68,73 @@ class SqliteWriterTest {
         assertRefused(() -> database.execute("INSERT INTO child VALUES (3)"), "FOREIGN KEY");
         database.execute("DELETE FROM parent WHERE id = 1");
         assertThat(database.column("SELECT parent FROM child")).containsExactly("2");
+    }
+
+    @Test
+    void aScriptMayHaveQueriesAndSetTheUserVersion() throws Exception {
+        database.migrate(FAMILY + "SELECT * FROM parent; PRAGMA user_version = 3");
+        assertRefused(() -> database.migrate("PRAGMA user_version = 4; SELECT * FROM missing"), "no such table");
+        database.restore();
+        assertThat(database.value("SELECT * FROM pragma_user_version")).isEqualTo("3");
+    }
+
+    @Test
+    void aMigrationInPartsRunsWholeOrNotAtAll() throws Exception {
+        String padding = "SELECT '" + "x".repeat(300_000) + "'";
+        String script = FAMILY.replace(";\nINSERT", ";" + padding + ";INSERT");
+        List<Sql.Part> parts = Sql.migrationInParts(script);
+        assertThat(parts).hasSize(5).allMatch(part -> Sql.commandVersion(part) == 1);
+
+        parts.subList(0, 4).forEach(database::apply);
+        database.apply(Sql.migrationInParts(script).get(1));
+        assertRefused(() -> database.apply(parts.get(4)), "part 2 is missing");
+        assertRefused(() -> Sql.migrationInParts(script + "DELETE FROM parent").forEach(database::apply), "a row of");
+        assertThat(database.column("SELECT name FROM sqlite_schema")).containsExactly("coracle_parts");
+        database.execute("DROP TABLE coracle_parts");
+
+        parts.subList(0, 4).forEach(database::apply);
+        database.restore();
+        assertThat(database.apply(parts.get(4))).isEqualTo(4);
+        assertRefused(() -> database.apply(parts.get(4)), "part 1 is missing");
+        assertThat(database.column("SELECT name FROM sqlite_schema WHERE type = 'table'"))
+                .containsExactly("parent", "sqlite_sequence", "child");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE INDEX i ON orders(id) WHERE status <> \"paid\"",
+                "CREATE INDEX \"i\" ON \"Orders\"(\"PAID\")",
+                "CREATE INDEX i ON orders(unpaid)"
+            })
+    void aNewColumnDoesNotCorruptAnIndexOfVersion0(String index) {
+        applyAsVersion0("CREATE TABLE orders(id, status"
+                + (index.contains("unpaid") ? ", unpaid AS (status <> \"paid\"))" : ")"));
+        applyAsVersion0(index);
+        database.execute("INSERT INTO orders VALUES (1, 'new'), (2, 'paid')");
+        database.execute("ALTER TABLE orders ADD COLUMN paid DEFAULT 0");
+        assertThat(database.value("SELECT * FROM pragma_integrity_check")).isEqualTo("ok");
+        assertThat(database.execute("UPDATE orders SET paid = 1")).isEqualTo(2);
+    }
+
+    @Test
+    void onlyVersion0MayAddAColumnThatBreaksAUniqueIndex() {
+        database.execute("CREATE TABLE orders(id)");
+        applyAsVersion0("CREATE UNIQUE INDEX i ON orders(id) WHERE \"paid\" IS NULL");
+        database.execute("INSERT INTO orders VALUES (1), (1)");
+        assertRefused(() -> database.migrate("ALTER TABLE orders ADD paid"), "UNIQUE");
+        applyAsVersion0("ALTER TABLE orders ADD paid");
+        assertThat(database.column("SELECT paid FROM orders")).hasSize(2);
+    }
+
+    private void applyAsVersion0(String text) {
+        database.machine.apply(new Sql.Transaction(List.of(Sql.of(text))));
+    }
+
+    @Test
+    void aWriteInAQueryIsRefused() {
+        database.migrate(FAMILY);
+        assertRefused(() -> database.query("WITH n AS (SELECT 1) DELETE FROM child"), "must be a SELECT");
     }
 
     @Test
@@ -233,5 +301,7 @@ class SqliteWriterTest {
         Sql.Request command = new Sql.Transaction(List.of(Sql.of("?,?", new byte[] {-1}, null)), true, true);
         assertThat(HexFormat.of().formatHex(Sql.REQUESTS.encode(command)))
                 .isEqualTo("0c5472616e73616374696f6e040203043f2c3f0305426c6f620202ff0554657874010202");
+        assertThat(HexFormat.of().formatHex(Sql.REQUESTS.encode(new Sql.Part("m", 1, 2, Sql.migration("REINDEX")))))
+                .isEqualTo("055061727405026d0204040202085245494e4445580202");
     }
 }
