@@ -80,8 +80,8 @@ public final class InitialMemberIdCheck {
     }
 
     /**
-     * Returns a future that completes when a majority has confirmed, or fails with a {@link StartException} if a member
-     * refuses.
+     * Returns a future that completes when a majority has confirmed and no call is pending, or fails with a
+     * {@link StartException} if a member refuses first.
      */
     public CompletableFuture<VoidResult> confirmed() {
         return confirmed;
@@ -142,12 +142,13 @@ public final class InitialMemberIdCheck {
                         Math.min(lowestLevel, hasLevel ? ByteBuffer.wrap(reply).getInt(Long.BYTES) : 0);
                 agreed.add(member.id());
             }
-        } else if (RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
+        } else if (agreed.size() < needed && RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
             finish(new StartException(
                     StartException.Kind.IDENTITY,
                     String.valueOf(RpcClientUtils.cause(error).getMessage())));
         }
-        if (agreed.size() >= needed) {
+        // Wait for the rest of the round, because a slower member may be one that runs an older release.
+        if (agreed.size() >= needed && pendingCalls == 0) {
             finish(null);
         }
         if (pendingCalls == 0) {
