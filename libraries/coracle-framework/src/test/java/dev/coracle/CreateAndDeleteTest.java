@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.StateMachine.PinnedState;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -203,9 +204,20 @@ class CreateAndDeleteTest {
         });
     }
 
-    @Test
-    void messagesToADeletedGroupAreReturnedAndMissItsSuccessor() throws Exception {
-        RaftHost host = startAlone(builder -> builder.group("a", Scripted.TYPE).type(Scripted.TYPE));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesToADeletedGroupAreReturnedAndMissItsSuccessor(boolean upgraded) throws Exception {
+        UnaryOperator<RaftHostBuilder> groups =
+                builder -> builder.group("a", Scripted.TYPE).type(Scripted.TYPE);
+        if (upgraded) {
+            RaftHostBuilder released = groups.apply(hosts.alone(1));
+            FrameworkAccess.get().claimLevel(released, 10);
+            try (RaftHost old = hosts.start(1, released)) {
+                old.create("t", Scripted.TYPE).join();
+            }
+        }
+        RaftHost host = startAlone(builder -> groups.apply(builder).rollbackWindow(Duration.ZERO));
+        until("level 11", () -> host.reports().join().get(0).requiredLevel() == 11);
         RaftClient<String, Long> sender = host.client("a", Scripted.TYPE);
         host.create("t", Scripted.TYPE).join();
         sender.propose("send t - one").join();

@@ -97,8 +97,16 @@ class MemstoreCommandTest {
     }
 
     @Test
+    void theRollbackWindowOfASettingsFileReachesTheBuilder() throws IOException {
+        Path file = Files.writeString(folder.resolve("member.toml"), "[memstore]\nrollback_window = '3651d'\n");
+        assertThat(run("--raft-addr", "127.0.0.1:8", "--config", file.toString()))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("must be from zero to 3,650 days");
+    }
+
+    @Test
     void durationsOfHoursNeedAUnit() throws IOException {
-        for (String key : List.of("backup_every", "remove_lost_after")) {
+        for (String key : List.of("backup_every", "remove_lost_after", "rollback_window")) {
             assertThat(run("--raft-addr", "127.0.0.1:8", "--" + key.replace('_', '-'), "24"))
                     .isEqualTo(2);
             assertThat(err.toString()).contains("must have a unit");

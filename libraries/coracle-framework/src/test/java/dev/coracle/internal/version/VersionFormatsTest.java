@@ -69,6 +69,14 @@ class VersionFormatsTest {
     }
 
     @Test
+    void theAnswerOfLevel11EndsWithTheRollbackWindow() throws Exception {
+        String reply = "0000000300000007" + "00000000" + "0000000b00" + "00000000240c8400";
+        var answer = new MemberVersionRpc.Answer(new CompatibilityVersion(11, false, 7), "", 604_800_000);
+        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
+        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
+    }
+
+    @Test
     void aRequirementOfLevel5MayHaveLostItsFlagInAnOlderRelay() throws Exception {
         for (String request : List.of("000000050000000700", "0000000500000007")) {
             assertThat(RaiseMinimumVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
