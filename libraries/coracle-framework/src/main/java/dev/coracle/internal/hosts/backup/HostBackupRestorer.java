@@ -210,16 +210,22 @@ public final class HostBackupRestorer {
     }
 
     /**
-     * Writes a host's data directory like {@link #run}, but without the groups' data. The backups are only validated.
-     * The groups' names are reserved, so that the groups can later be restored into the running cluster.
+     * Writes a host's data directory like {@link #run}, but without the groups' data. The host takes the backups' level
+     * and reserves the groups' names, so that the groups can later be restored into the running cluster.
      */
     public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
         requireGroups();
         List<BackupHeader> heads = new ArrayList<>();
+        CompatibilityVersion required = rehearsal ? CompatibilityVersion.LEVEL_10 : CompatibilityVersion.PLACEMENT;
         for (InputStream stream : streams.values()) {
             GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(stream);
-            reader.data().transferTo(OutputStream.nullOutputStream());
-            reader.readEntries(entry -> {});
+            RestoredLogSummary skipped = RestoredLogSummary.fill(
+                    reader,
+                    1,
+                    table -> table,
+                    (metadata, head, rest) -> rest.transferTo(OutputStream.nullOutputStream()),
+                    entry -> {});
+            required = required.max(new CompatibilityVersion(skipped.required().level(), false, 0));
             heads.add(reader.head());
         }
         BackupHeader origin = heads.get(0);
@@ -234,14 +240,10 @@ public final class HostBackupRestorer {
                                 root,
                                 origin,
                                 GroupCatalogueState.awaiting(id, declarations.keySet()),
+                                required,
                                 rehearsal ? clusterId : 0);
             }
-            finish(
-                    directory,
-                    origin,
-                    id,
-                    clusterId,
-                    rehearsal ? CompatibilityVersion.LEVEL_10 : CompatibilityVersion.PLACEMENT);
+            finish(directory, origin, id, clusterId, required);
         }
     }
 
@@ -336,13 +338,17 @@ public final class HostBackupRestorer {
          * Initializes the log of the cluster's metadata group (the root group) with a snapshot that contains the given
          * list of groups.
          */
-        void foundRoot(LogStore root, BackupHeader origin, GroupCatalogueState catalogue, long rehearsal)
+        void foundRoot(
+                LogStore root,
+                BackupHeader origin,
+                GroupCatalogueState catalogue,
+                CompatibilityVersion required,
+                long rehearsal)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
             SortedMap<Long, MemberTable.Details> members = MemberIds.byId();
             members.put(id, details);
-            MemberTable table =
-                    new MemberTable(members, MemberIds.sorted(List.of()), id + 1, CompatibilityVersion.PLACEMENT);
+            MemberTable table = new MemberTable(members, MemberIds.sorted(List.of()), id + 1, required);
             if (rehearsal != 0) {
                 table = table.withRehearsal(rehearsal);
             }

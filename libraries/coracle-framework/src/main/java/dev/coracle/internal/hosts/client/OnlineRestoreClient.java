@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
+import dev.coracle.MemberReport;
 import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.effects.LastEvent;
@@ -129,8 +130,12 @@ public final class OnlineRestoreClient {
             Iterator<Boolean> each = wanted.iterator();
             while (foundings.hasNext()) {
                 if (each.next()) {
-                    required = required.max(
-                            send(new GroupBackupFormat.Reader(backups), foundings.next(), plan, release, revisions));
+                    CompatibilityVersion needed =
+                            send(new GroupBackupFormat.Reader(backups), foundings.next(), plan, release, revisions);
+                    if (needed.level() > required.level()) {
+                        requireNoRollbackBelow(needed.level());
+                    }
+                    required = required.max(needed);
                 } else {
                     skip(backups);
                 }
@@ -177,6 +182,20 @@ public final class OnlineRestoreClient {
                                 + MemberIds.hostNameOf(restorePlan.host()) + ": " + e.getMessage(),
                         e);
             }
+        }
+    }
+
+    /** Refuses a backup whose level would end the hosts' rollback window, because that cannot be undone. */
+    private void requireNoRollbackBelow(int level) throws IOException {
+        if (level <= CompatibilityVersion.LEVEL_10.level()) {
+            return;
+        }
+        List<MemberReport> reports = await(calls.status());
+        if (reports.stream().allMatch(report -> report.requiredLevel() < level)
+                && reports.stream()
+                        .anyMatch(report -> !report.rollbackRemaining().isZero())) {
+            throw new IOException("the backup needs level " + level + ", which would end the hosts' rollback to the"
+                    + " previous release. To end it, run `cluster require --level " + level + "`, and restore again");
         }
     }
 
