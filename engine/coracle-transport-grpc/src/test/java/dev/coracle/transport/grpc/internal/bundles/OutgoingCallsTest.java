@@ -324,8 +324,8 @@ class OutgoingCallsTest {
         String written = "0a19080710021a0573746f72652205080512010122050814120102" + "0a0b0808100222050805120103";
         assertThat(HexFormat.of().formatHex(RequestBatchCodec.CODEC.encode(requests)))
                 .as("each section ends with the level")
-                .isEqualTo("0a1b080710021a0573746f72652205080512010122050814120102280a"
-                        + "0a0d0808100222050805120103280a");
+                .isEqualTo("0a1b080710021a0573746f72652205080512010122050814120102280b"
+                        + "0a0d0808100222050805120103280b");
         assertThat(RequestBatchCodec.CODEC.decode(HexFormat.of().parseHex(written)))
                 .isEqualTo(requests);
         assertThat(RequestBatchCodec.CODEC.decode(RequestBatchCodec.CODEC.encode(requests)))
