@@ -72,8 +72,14 @@ class HostMonitoringTest {
 
     @Test
     void metersAreSummedByTypeAndCountersSurviveAStop() {
-        host.client("carts/0", CART).propose(1L).join();
-        host.client("carts/1", CART).propose(1L).join();
+        for (String cart : List.of("carts/0", "carts/1")) {
+            long index = host.replica(cart, CART)
+                    .orElseThrow()
+                    .proposeWithIndex(1L)
+                    .join()
+                    .index();
+            Await.until("the outcome is recorded", () -> replica(cart).status().commit() > index);
+        }
         replica("carts/2").close();
         long committed = replica("carts/0").status().commit()
                 + replica("carts/1").status().commit();

@@ -15,6 +15,7 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.internal.memstore.InMemoryMapStateMachine;
 import dev.coracle.server.internal.memstore.MapCommand;
 import dev.coracle.server.internal.memstore.MemstoreHttpRoutes;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.net.Socket;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -118,6 +120,10 @@ class WebApiTest {
                 .method(parts[0], HttpRequest.BodyPublishers.noBody())
                 .header("Origin", "http://other.test")
                 .build();
+        // An earlier test's write may still be followed by the record of its outcome.
+        MapCommand deleteUnusedKey = MapCommand.CODEC.decode(HexFormat.of().parseHex("01000000e7030000000000000000"));
+        long write = single.proposeWithIndex(deleteUnusedKey).get().index();
+        Await.until("the outcome is recorded", () -> single.status().lastIndex() > write);
         long last = single.status().lastIndex();
         HttpResponse<String> response = CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).isEqualTo(403);
