@@ -75,7 +75,8 @@ public interface Entity<S> extends EntityView<S> {
      * the handler returns runs on this entity. An unfinished task with the same name is replaced, as if it had been
      * {@linkplain #cancelTask canceled}. Deleting the entity cancels its tasks.
      *
-     * @param name the task's name, 1 to 200 bytes in UTF-8
+     * @param name the task's name, 1 to 200 bytes in UTF-8. Name a periodic task after its work, such as its date.
+     *     Otherwise, its runs after a restore get the idempotency keys of the lost runs, whatever their input
      * @param task the task's type, which the entity type must list with {@link EntityType#task}
      * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
      */

@@ -60,7 +60,8 @@ class RepeatedWorkKeysTest {
 
     /**
      * Starts a charge, and then takes the first step of {@code plan}: a timer (t), a task (k), a task that is given up
-     * (g), a message (m), one that is refused (r) or undeliverable (u), or several timers and messages (f).
+     * (g), a message (m), one that is refused (r) or undeliverable (u), several timers and messages (f), or a
+     * task that is named after the time (d).
      *
      * @param path names the step among all steps
      */
@@ -82,6 +83,7 @@ class RepeatedWorkKeysTest {
                 case 'r' -> shop.send(TYPE, "bob", new Refuse(), next("r"));
                 case 'u' -> shop.send(TYPE, NOBODY, new Refuse(), next("u"));
                 case 'f' -> fanOut(shop);
+                case 'd' -> shop.start("report " + shop.now(), CHARGE, "report");
                 default -> {}
             }
             return null;
@@ -153,6 +155,14 @@ class RepeatedWorkKeysTest {
         Shard original = started("tf");
         Shard restored = original.restoredAs("shops");
         assertThat(restored.finish()).hasSize(7).isEqualTo(original.finish());
+    }
+
+    @Test
+    void aPeriodicTaskThatIsNamedAfterItsWorkGetsNoKeyOfALostRun() throws IOException {
+        Shard original = started("ttd");
+        Shard restored = original.restoredAs("shops");
+        assertThat(restored.finish()).containsEntry("tt", original.finish().get("tt"));
+        assertThat(restored.keys.get("report")).isNotNull().isNotIn(original.keys.values());
     }
 
     @Test
