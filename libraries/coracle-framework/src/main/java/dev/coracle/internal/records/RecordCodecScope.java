@@ -27,28 +27,36 @@ public final class RecordCodecScope {
 
     private final Listener listener;
     private @Nullable RuntimeException refusal;
+    private @Nullable RecordCodecScope outer;
 
-    private RecordCodecScope(Listener listener) {
+    /** Creates a scope that one thread at a time may enter, and that can be entered again after its exit. */
+    public RecordCodecScope(Listener listener) {
         this.listener = listener;
     }
 
-    /** Runs code and returns its result. If the listener has thrown, so does this method, even if the code caught that. */
-    @SuppressWarnings({"Finally", "finally", "ReferenceEquality"})
+    @SuppressWarnings("ReferenceEquality")
+    public void enter() {
+        outer = CURRENT.get();
+        CURRENT.set(listener == Listener.NONE ? null : this);
+    }
+
+    /** Ends the observation. If the listener has thrown, so does this method, even if the observed code caught that. */
+    public void exit() {
+        CURRENT.set(outer);
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    /** Runs code in a new scope, and returns its result. */
     public static <T extends @Nullable Object, E extends Exception> T call(Listener listener, Code<T, E> code)
             throws E {
-        if (listener == Listener.NONE) {
-            return code.run();
-        }
-        RecordCodecScope outer = CURRENT.get();
         RecordCodecScope scope = new RecordCodecScope(listener);
-        CURRENT.set(scope);
+        scope.enter();
         try {
             return code.run();
         } finally {
-            CURRENT.set(outer);
-            if (scope.refusal != null) {
-                throw scope.refusal;
-            }
+            scope.exit();
         }
     }
 
