@@ -286,7 +286,7 @@ class HostTransportTest {
         assertThat(FRAMES.decode(HexFormat.of().parseHex(frameHex)))
                 .usingRecursiveComparison()
                 .isEqualTo(frame);
-        String withLevel = headHex.replace("0a2008", "0a2208").replace("e9073802", "e9073802680a");
+        String withLevel = headHex.replace("0a2008", "0a2208").replace("e9073802", "e9073802680b");
         assertThat(HexFormat.of().formatHex(heads.encode(head))).isEqualTo(withLevel);
         assertThat(heads.decode(HexFormat.of().parseHex(withLevel))).isEqualTo(head);
         assertThat(heads.decode(HexFormat.of().parseHex(headHex))).isEqualTo(head);
