@@ -15,14 +15,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Deletes a group while it receives messages, in most seeds after its only host has crashed. No message that it has
@@ -46,8 +51,8 @@ public final class DeletedRecipientScenario {
     private final SimulationEnvironment hosts;
     private final MultiGroupCluster cluster;
 
-    /** The host of the tenant's only replica. */
-    private int home;
+    /** The host of the only replica of each created group. */
+    private final Map<String, Integer> homes = new TreeMap<>();
 
     /** Forwards {@code send N} to the tenant, and records the numbers that arrive there or return. */
     private final class Node implements ActiveStateMachine<String, Long> {
@@ -88,28 +93,86 @@ public final class DeletedRecipientScenario {
         cluster = new MultiGroupCluster(hosts, (host, builder) -> builder.type(tenants));
         cluster.newGroup("sender", Codec.utf8(), Codec.int64());
         cluster.declare("sender", 0, host -> senders);
-        cluster.setAtCreatedGroup((host, replica, machine) -> home = host);
+        cluster.setAtCreatedGroup((host, replica, machine) -> homes.put(replica.group(), host));
     }
 
     /** Runs one seed, and throws a {@link Violation} if a message is returned wrongly or never. */
     public static void run(long seed) {
-        DeletedRecipientScenario scenario = new DeletedRecipientScenario(seed);
+        new DeletedRecipientScenario(seed).runAndClose(DeletedRecipientScenario::delete);
+    }
+
+    /**
+     * Cuts a sender and the tenant off from the root group's majority just as the deletion is logged, for longer than
+     * the tenant is closed. A message that is sent meanwhile must be either applied or returned.
+     */
+    public static void runWithLateDeletion(long seed) {
+        new DeletedRecipientScenario(seed).runAndClose(DeletedRecipientScenario::deleteLate);
+    }
+
+    private void runAndClose(Consumer<DeletedRecipientScenario> script) {
         try {
-            scenario.run();
+            script.accept(this);
         } finally {
-            scenario.cluster.close();
+            cluster.close();
         }
     }
 
-    private void run() {
-        for (int host = 0; host < HOSTS; host++) {
+    private void start(int count) {
+        for (int host = 0; host < count; host++) {
             hosts.addHost();
         }
-        for (int host = 0; host < HOSTS; host++) {
-            cluster.startFirst(host, HOSTS);
+        for (int host = 0; host < count; host++) {
+            cluster.startFirst(host, count);
         }
-        await("the start", () -> cluster.host(0) != null && cluster.host(1) != null && cluster.host(2) != null);
+        await("the start", () -> IntStream.range(0, count).allMatch(host -> cluster.host(host) != null));
         retry(() -> host(0).create("tenant", tenants));
+    }
+
+    private void deleteLate() {
+        start(5);
+        retry(() -> host(0).create("payer", tenants));
+        hosts.run(Duration.ofSeconds(3));
+        int payerHome = homes.get("payer");
+        var payer = host(payerHome).client("payer", tenants);
+        retry(() -> payer.propose("send first"));
+        await("the first message", () -> !applied.isEmpty());
+
+        List<Integer> others = IntStream.range(0, 5)
+                .filter(host -> !homes.containsValue(host))
+                .boxed()
+                .toList();
+        int operator = others.get(random.nextInt(others.size()));
+        long before = retry(() -> cluster.status(operator)).lastIndex();
+        var unused = host(operator).delete("tenant");
+        // In some seeds the deletion is abandoned before it is logged.
+        for (int polls = random.nextInt(3) == 0 ? random.nextInt(100) : 10_000;
+                polls > 0 && retry(() -> cluster.status(operator)).lastIndex() == before;
+                polls--) {
+            hosts.run(Duration.ofNanos(100_000));
+        }
+        others.forEach(hosts::isolate);
+        hosts.run(Duration.ofSeconds(5));
+        // The payer misses the acknowledgement, if there is one, until the root group has recovered.
+        hosts.cut(homes.get("tenant"), payerHome);
+        retry(() -> payer.propose("send late"));
+        hosts.runUntil(() -> applied.contains("late"), PATIENCE);
+
+        hosts.mend();
+        hosts.isolate(payerHome);
+        hosts.run(Duration.ofSeconds(15));
+        hosts.mend();
+        await("the late message", () -> applied.contains("late") || returned.contains("late"));
+        hosts.run(Duration.ofSeconds(15));
+        require(Collections.disjoint(applied, returned), "applied " + applied + ", and returned " + returned);
+
+        List<String> losses =
+                retry(() -> host(operator).deleteAndReport("tenant")).lines();
+        require(losses.isEmpty() && !host(operator).groups().containsKey("tenant"), "the second deletion: " + losses);
+    }
+
+    private void delete() {
+        start(HOSTS);
+        int home = homes.get("tenant");
         retry(() -> host(0).client("sender", senders).propose("send first"));
         await("the first message", () -> !applied.isEmpty());
 

@@ -14,16 +14,21 @@ class LevelSimulationTest {
 
     @Test
     void theLevelIsRaisedExactlyWhenNoMemberMayRollBack() {
-        runSeeds(LevelRaiseScenario::run);
+        runSeeds(SEEDS, LevelRaiseScenario::run);
     }
 
     @Test
     void aDeletionReturnsNoAppliedMessage() {
-        runSeeds(DeletedRecipientScenario::run);
+        runSeeds(SEEDS, DeletedRecipientScenario::run);
     }
 
-    private static void runSeeds(LongConsumer scenario) {
-        LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
+    @Test
+    void aDeletionThatOutlastsTheClosureReturnsNoAppliedMessage() {
+        runSeeds(SEEDS / 2, DeletedRecipientScenario::runWithLateDeletion);
+    }
+
+    private static void runSeeds(int count, LongConsumer scenario) {
+        LongStream.range(FIRST_SEED, FIRST_SEED + count)
                 .forEach(seed -> assertThatCode(() -> scenario.accept(seed))
                         .as("seed %d", seed)
                         .doesNotThrowAnyException());

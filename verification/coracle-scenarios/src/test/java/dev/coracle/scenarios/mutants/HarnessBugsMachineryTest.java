@@ -44,6 +44,7 @@ class HarnessBugsMachineryTest {
                 ChangedRuleBugs.ALL,
                 LevelBugs.RAISE,
                 LevelBugs.DELETION,
+                LevelBugs.LATE_DELETION,
                 CleanRestartBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,

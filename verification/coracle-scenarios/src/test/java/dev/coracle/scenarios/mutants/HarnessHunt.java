@@ -138,6 +138,9 @@ final class HarnessHunt {
         if (LevelBugs.DELETION.contains(mutant)) {
             return "deletion";
         }
+        if (LevelBugs.LATE_DELETION.contains(mutant)) {
+            return "late-deletion";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

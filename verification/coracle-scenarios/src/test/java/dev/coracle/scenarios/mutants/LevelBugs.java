@@ -40,5 +40,12 @@ final class LevelBugs {
             "catalogue.isInDoubt(binding.group())",
             "false"));
 
+    static final List<Mutant> LATE_DELETION = List.of(new Mutant(
+            "a group reopens without cancelling its deletion",
+            "MESSAGES_APPLY_ONCE",
+            "internal/effects/leader/GroupDeletionFence.java",
+            "clusterId && proposals.isAtLevel11()",
+            "clusterId && false"));
+
     private LevelBugs() {}
 }

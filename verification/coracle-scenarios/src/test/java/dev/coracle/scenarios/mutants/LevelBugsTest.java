@@ -1,5 +1,6 @@
 package dev.coracle.scenarios.mutants;
 
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -11,7 +12,8 @@ import org.junit.jupiter.api.TestFactory;
 class LevelBugsTest {
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
-        return Stream.concat(LevelBugs.RAISE.stream(), LevelBugs.DELETION.stream())
+        return Stream.of(LevelBugs.RAISE, LevelBugs.DELETION, LevelBugs.LATE_DELETION)
+                .flatMap(List::stream)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }
 }

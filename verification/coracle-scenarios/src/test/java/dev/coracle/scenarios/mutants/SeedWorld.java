@@ -52,6 +52,10 @@ public final class SeedWorld {
                 DeletedRecipientScenario.run(seed);
                 return "";
             }
+            if (kind.equals("late-deletion")) {
+                DeletedRecipientScenario.runWithLateDeletion(seed);
+                return "";
+            }
             if (kind.equals("restarts")) {
                 CleanRestartScenario.run(seed);
                 return "";

@@ -3,6 +3,7 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The fence has two stages. In the first stage, the group refuses commands. In the second stage, it also stops
  * firing timers and refuses incoming messages. The fence expires automatically, in case the host that is deleting the
  * group fails. From level 8 on, the second stage is recorded in the log, so that it survives a change of leader.
+ *
+ * <p>The deletion may still take effect after the fence has expired, and would return the messages that were applied
+ * meanwhile. From level 11 on, the group therefore cancels the deletion before it accepts messages again.
  */
 public final class GroupDeletionFence {
     static final Failure REFUSAL = ReplyCallbackFactory.refused(EffectState.CLOSED);
@@ -23,13 +27,23 @@ public final class GroupDeletionFence {
 
     private final EffectState state;
     private final EffectEntryProposer proposals;
+    private final MessageRecipientLookup hosts;
     private final long clusterId;
+    private final DeferredRequestQueue reopened;
     private volatile @Nullable Local local;
 
-    public GroupDeletionFence(EffectState state, EffectEntryProposer proposals, long clusterId) {
+    public GroupDeletionFence(
+            EffectState state,
+            EffectEntryProposer proposals,
+            MessageRecipientLookup hosts,
+            RetryAndDeadlineScheduler timer,
+            long clusterId) {
         this.state = state;
         this.proposals = proposals;
+        this.hosts = hosts;
         this.clusterId = clusterId;
+        reopened = new DeferredRequestQueue(
+                proposals, timer, "cancelled the group's deletion", () -> !mayBeDeleted() || isLogged(), this::reopen);
     }
 
     boolean refusesCommands() {
@@ -43,6 +57,34 @@ public final class GroupDeletionFence {
     boolean isComplete() {
         Local now = current();
         return (now != null && now.isComplete) || isLogged();
+    }
+
+    /** Returns whether a deletion may rely on the group's logged closure, even if that has expired. */
+    boolean mayBeDeleted() {
+        return state.closure().cluster() == clusterId && proposals.isAtLevel11();
+    }
+
+    /** Runs {@code next} once the group has no expired closure. Removing one needs a majority of the hosts. */
+    void beforeMessages(long deadlineNanos, Reply<?> reply, Runnable next) {
+        reopened.await(deadlineNanos, reply, next);
+    }
+
+    private void reopen(long deadlineNanos, Reply<@Nullable Object> reply) {
+        // Read the closure first, because the cancellation does not cover a later one.
+        EffectLogEntry entry = new EffectLogEntry.ReopenGroup(state.closure().untilMillis());
+        hosts.cancelDeletes(
+                deadlineNanos,
+                ReplyCallbackFactory.of(
+                        catalogue -> {
+                            if (MessageRecipientIdRecorder.isCurrent(
+                                    state.origin().group(), clusterId, catalogue)) {
+                                proposals.propose(entry, deadlineNanos, reply);
+                            } else {
+                                reply.failed(REFUSAL);
+                            }
+                        },
+                        failure -> reply.failed(ReplyCallbackFactory.refused(
+                                "the recipient cannot cancel its unfinished deletion: " + failure.text()))));
     }
 
     private @Nullable Local current() {
@@ -64,7 +106,8 @@ public final class GroupDeletionFence {
         local = new Local(
                 completely || wasComplete, proposals.timing().nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis));
         long nowMillis = proposals.nowMillis();
-        if (completely && state.isRecording() && !state.isClosed(nowMillis + millis / 2)) {
+        // At level 11, each request needs its own closure, because an earlier one may be about to be removed.
+        if (completely && state.isRecording() && (proposals.isAtLevel11() || !state.isClosed(nowMillis + millis / 2))) {
             proposals.propose(
                     new EffectLogEntry.CloseGroup(nowMillis + millis, clusterId),
                     deadlineNanos,
@@ -83,6 +126,10 @@ public final class GroupDeletionFence {
     @Nullable
     EffectLogEntry open() {
         local = null;
+        if (proposals.isAtLevel11()) {
+            // Only let the closure expire, because another deletion may rely on it.
+            return new EffectLogEntry.CloseGroup(proposals.nowMillis(), clusterId);
+        }
         return state.isRecording() ? EffectLogEntry.CloseGroup.OPEN : null;
     }
 }

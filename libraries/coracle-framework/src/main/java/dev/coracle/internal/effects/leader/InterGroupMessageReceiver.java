@@ -154,14 +154,16 @@ public final class InterGroupMessageReceiver<C> {
                     item.payload()));
             predecessor = item.id();
         }
-        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
+        Runnable accept = () -> {
             long term = proposals.node().term();
             receipts.await(
                     delivery,
                     deadlineNanos,
                     reply,
                     endNanos -> propose(delivery, entries, addingNothing, term, endNanos, reply));
-        });
+        };
+        beginPolicy.beforeMessages(
+                needed, deadlineNanos, reply, () -> deletionFence.beforeMessages(deadlineNanos, reply, accept));
     }
 
     /**
@@ -186,6 +188,8 @@ public final class InterGroupMessageReceiver<C> {
                     failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
             if (failure != null) {
                 turn.failed(failure);
+            } else if (deletionFence.mayBeDeleted()) {
+                turn.failed(GroupDeletionFence.REFUSAL);
             } else if (proposals.node().term() != term) {
                 turn.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader has changed"));
             } else if (full != null) {

@@ -89,7 +89,7 @@ public final class MessageRecipientIdRecorder {
         return isCurrent(group, cluster, recipients.catalogue());
     }
 
-    private static boolean isCurrent(String group, long cluster, CatalogueView catalogue) {
+    static boolean isCurrent(String group, long cluster, CatalogueView catalogue) {
         Group metadata = catalogue.group(group);
         return metadata != null && metadata.clusterId() == cluster;
     }

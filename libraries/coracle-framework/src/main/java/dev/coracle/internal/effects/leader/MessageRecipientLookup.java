@@ -29,6 +29,14 @@ public interface MessageRecipientLookup {
         reply.done(catalogue());
     }
 
+    /**
+     * Ensures that no deletion of a group that is closed by now can still take effect, unless it is in doubt. Completes
+     * {@code reply} with a catalogue that has all deletions that did take effect. Requires level 11.
+     */
+    default void cancelDeletes(long deadlineNanos, Reply<CatalogueView> reply) {
+        reply.done(catalogue());
+    }
+
     /** Returns whether groups may be deleted in this cluster, which is the case on hosts. */
     default boolean mayBeDeleted() {
         return false;

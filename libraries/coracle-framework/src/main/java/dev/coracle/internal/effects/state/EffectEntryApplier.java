@@ -231,6 +231,10 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                 abandon(info, abandon);
             } else if (entry instanceof EffectLogEntry.CloseGroup close) {
                 state.closure = close;
+            } else if (entry instanceof EffectLogEntry.ReopenGroup reopen) {
+                if (state.closure.untilMillis() == reopen.untilMillis()) {
+                    state.closure = EffectLogEntry.CloseGroup.OPEN;
+                }
             } else if (entry instanceof EffectLogEntry.CloseGap gap) {
                 state.marks.raise(gap.received().mark(), index);
                 if (new EffectId(term, index, 0).isAfter(gap.received().last())) {

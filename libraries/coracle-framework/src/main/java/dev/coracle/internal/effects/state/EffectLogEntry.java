@@ -323,6 +323,14 @@ public sealed interface EffectLogEntry {
         }
     }
 
+    /** Removes the {@link CloseGroup} that expired at the given time, but no later one. Requires level 11. */
+    record ReopenGroup(long untilMillis) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(24).int64(untilMillis).toByteArray();
+        }
+    }
+
     /**
      * Switches a group to level 9. From then on, {@link EffectCollector} puts each command's effects in a canonical
      * order. As in version 8, the leader also writes their checksums to the log.
@@ -408,6 +416,7 @@ public sealed interface EffectLogEntry {
                 yield new Keyed(0, in.bytes("key"), in.rest(), budget);
             }
             case 23 -> new ShrinkKeys(KeyMemoryBudget.decode(in.int64("budget")));
+            case 24 -> new ReopenGroup(in.int64("until"));
             default ->
                 throw new MalformedException(
                         "type",

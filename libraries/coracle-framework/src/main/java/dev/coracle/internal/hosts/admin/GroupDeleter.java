@@ -108,6 +108,12 @@ public final class GroupDeleter {
                     this::decide,
                     ReplyCallbackFactory.of(
                             state -> {
+                                GroupMetadata first = state.first(name);
+                                if (first != null && first.id() == id) {
+                                    // The command was cancelled, so the group may have applied further messages.
+                                    checkAndDrain();
+                                    return;
+                                }
                                 warnOfDrops();
                                 awaitStops(updater.timing().tickNanos() / 50);
                             },
@@ -166,7 +172,9 @@ public final class GroupDeleter {
             if (inDoubt) {
                 drain.reportDoubt();
             }
-            return new GroupCatalogueCommand.Delete(name, id, first.created(), inDoubt);
+            var delete =
+                    new GroupCatalogueCommand.Delete(name, id, first.created(), inDoubt, inDoubt ? 0 : drain.epoch());
+            return delete.isCancelledIn(state) ? null : delete;
         }
 
         /**

@@ -19,11 +19,15 @@ import java.util.stream.Stream;
  *     remembered so that the declaration does not recreate them.
  * @param inDoubt the IDs of the deleted groups, or of the first shards of deleted sets, that may have applied messages
  *     which were still pending at their senders. Such deletions are rare, so the IDs are kept forever
+ * @param epoch the number of the last {@link GroupCatalogueCommand.CancelDeletes}, or 0
  */
 public record DeletedGroupRecords(
-        SortedMap<String, PendingGroupDeletion> pending, SortedSet<String> declared, SortedSet<Long> inDoubt) {
+        SortedMap<String, PendingGroupDeletion> pending,
+        SortedSet<String> declared,
+        SortedSet<Long> inDoubt,
+        long epoch) {
     static final DeletedGroupRecords NONE = new DeletedGroupRecords(
-            Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedSet());
+            Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedSet(), 0);
 
     /**
      * Returns the hosts that have yet to stop a replica of the named deleted group or shard set. Returns an empty list
@@ -48,7 +52,7 @@ public record DeletedGroupRecords(
         SortedMap<String, PendingGroupDeletion> next = new TreeMap<>(pending);
         changed.forEach(deletion -> next.put(deletion.metadata().name(), deletion));
         next.values().removeIf(PendingGroupDeletion::isComplete);
-        return new DeletedGroupRecords(next, declared, inDoubt);
+        return new DeletedGroupRecords(next, declared, inDoubt, epoch);
     }
 
     DeletedGroupRecords withDeclared(String name, boolean listed) {
@@ -59,13 +63,17 @@ public record DeletedGroupRecords(
         if (!next.remove(name)) {
             next.add(name);
         }
-        return new DeletedGroupRecords(pending, next, inDoubt);
+        return new DeletedGroupRecords(pending, next, inDoubt, epoch);
     }
 
     DeletedGroupRecords withInDoubt(List<Long> ids) {
         SortedSet<Long> next = new TreeSet<>(inDoubt);
         next.addAll(ids);
-        return new DeletedGroupRecords(pending, declared, next);
+        return new DeletedGroupRecords(pending, declared, next, epoch);
+    }
+
+    DeletedGroupRecords withEpochAtLeast(long next) {
+        return new DeletedGroupRecords(pending, declared, inDoubt, Math.max(epoch, next));
     }
 
     void write(ByteWriter out) {
@@ -75,7 +83,7 @@ public record DeletedGroupRecords(
     static DeletedGroupRecords read(ByteReader in) throws MalformedException {
         List<PendingGroupDeletion> pending = in.list("deletions", PendingGroupDeletion::read);
         return new DeletedGroupRecords(
-                        NONE.pending, new TreeSet<>(in.list("declared", each -> each.text("name"))), NONE.inDoubt)
+                        NONE.pending, new TreeSet<>(in.list("declared", each -> each.text("name"))), NONE.inDoubt, 0)
                 .with(pending);
     }
 }

@@ -74,6 +74,8 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
             return create(create);
         } else if (command instanceof Delete delete) {
             return delete(delete);
+        } else if (command instanceof GroupCatalogueCommand.CancelDeletes cancel) {
+            publish(new GroupCatalogueCommandApplier(state).cancelDeletes(cancel.epoch()));
         } else if (command instanceof GroupCatalogueCommand.Dropped dropped) {
             publish(new GroupCatalogueCommandApplier(state).dropped(dropped.reports()));
         } else if (command instanceof GroupCatalogueCommand.Reserve reserve) {
@@ -199,6 +201,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
                 first != null
                         && first.id() == command.id()
                         && first.created() == command.created()
+                        && !command.isCancelledIn(state)
                         && GroupNames.setOf(command.name()).equals(command.name()),
                 () -> new GroupCatalogueCommandApplier(state)
                         .delete(command.name(), state.all(command.name()), command.inDoubt()));

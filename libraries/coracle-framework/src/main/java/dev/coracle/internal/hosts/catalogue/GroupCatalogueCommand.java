@@ -22,14 +22,14 @@ public sealed interface GroupCatalogueCommand {
     /**
      * The codec for the commands that change the cluster's list of groups. Every command except {@link Declare} and
      * {@link Forget} requires the format version that introduced replica placement, so that it is never sent to older
-     * hosts that cannot decode it. A {@link Delete} in doubt requires level 11.
+     * hosts that cannot decode it. {@link CancelDeletes}, and a {@link Delete} in doubt or with an epoch, require level 11.
      */
     final class Coding implements Codec.Plain<GroupCatalogueCommand>, LeveledCodec<GroupCatalogueCommand> {
         private Coding() {}
 
         @Override
         public int levelOf(GroupCatalogueCommand command) {
-            if (command instanceof Delete delete && delete.inDoubt) {
+            if (command instanceof CancelDeletes || (command instanceof Delete delete && delete.tag() != Delete.TAG)) {
                 return CompatibilityVersion.LEVEL_11.level();
             }
             return command instanceof Declare || command instanceof Forget ? 0 : CompatibilityVersion.PLACEMENT.level();
@@ -55,8 +55,8 @@ public sealed interface GroupCatalogueCommand {
                     case Settle.TAG -> Settle.read(in);
                     case Pause.TAG -> new Pause(in.bool("paused"));
                     case Create.TAG -> Create.read(in);
-                    case Delete.TAG, Delete.IN_DOUBT_TAG ->
-                        new Delete(in.text("name"), in.int64("id"), in.bool("created"), tag == Delete.IN_DOUBT_TAG);
+                    case Delete.TAG, Delete.IN_DOUBT_TAG, Delete.EPOCH_TAG -> Delete.read(tag, in);
+                    case CancelDeletes.TAG -> new CancelDeletes(in.int64("epoch"));
                     case Dropped.TAG -> Dropped.read(in);
                     case Reserve.TAG -> new Reserve(in.int64("firstKey"), in.int32("count"));
                     case Found.TAG -> Found.read(in);
@@ -269,14 +269,48 @@ public sealed interface GroupCatalogueCommand {
      * {@code created} is true for a group that was created at run time rather than declared.
      *
      * @param inDoubt whether the group may have applied messages that are still pending at their senders
+     * @param epoch the catalogue's {@linkplain DeletedGroupRecords#epoch epoch} before the group was closed, or 0 if in
+     *     doubt
      */
-    record Delete(String name, long id, boolean created, boolean inDoubt) implements GroupCatalogueCommand {
+    record Delete(String name, long id, boolean created, boolean inDoubt, long epoch) implements GroupCatalogueCommand {
         private static final int TAG = 8;
         private static final int IN_DOUBT_TAG = 12;
+        private static final int EPOCH_TAG = 13;
+
+        /** Returns whether the command must have no effect, because the group may have accepted messages again. */
+        public boolean isCancelledIn(GroupCatalogueState state) {
+            return !inDoubt && epoch != state.deletions().epoch();
+        }
+
+        private int tag() {
+            return inDoubt ? IN_DOUBT_TAG : epoch == 0 ? TAG : EPOCH_TAG;
+        }
 
         @Override
         public void write(ByteWriter out) {
-            out.int8(inDoubt ? IN_DOUBT_TAG : TAG).text(name).int64(id).bool(created);
+            out.int8(tag()).text(name).int64(id).bool(created);
+            if (tag() == EPOCH_TAG) {
+                out.int64(epoch);
+            }
+        }
+
+        private static Delete read(int tag, ByteReader in) throws MalformedException {
+            return new Delete(
+                    in.text("name"),
+                    in.int64("id"),
+                    in.bool("created"),
+                    tag == IN_DOUBT_TAG,
+                    tag == EPOCH_TAG ? in.int64("epoch") : 0);
+        }
+    }
+
+    /** Raises the catalogue's epoch, which cancels every {@link Delete} that is still in flight and not in doubt. */
+    record CancelDeletes(long epoch) implements GroupCatalogueCommand {
+        private static final int TAG = 14;
+
+        @Override
+        public void write(ByteWriter out) {
+            out.int8(TAG).int64(epoch);
         }
     }
 

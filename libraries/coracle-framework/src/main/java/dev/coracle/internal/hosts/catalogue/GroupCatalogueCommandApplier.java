@@ -133,6 +133,11 @@ final class GroupCatalogueCommandApplier {
         return state();
     }
 
+    GroupCatalogueState cancelDeletes(long epoch) {
+        deletions = deletions.withEpochAtLeast(epoch);
+        return state();
+    }
+
     GroupCatalogueState dropped(List<Dropped.Stop> reports) {
         Map<String, PendingGroupDeletion> reported = new TreeMap<>();
         for (Dropped.Stop report : reports) {

@@ -70,6 +70,9 @@ public record GroupCatalogueState(
     /** The encoding version of level 11, which is written only once a deletion is {@linkplain #isInDoubt in doubt}. */
     private static final int WITH_DOUBTS = 4;
 
+    /** The encoding version of level 11 that is written once there is an {@linkplain DeletedGroupRecords#epoch epoch}. */
+    private static final int WITH_EPOCH = 5;
+
     /**
      * Returns the initial catalogue for a cluster of one host, into which the named groups are about to be restored.
      * The cluster's catalogue of groups lists those groups as deleted. Otherwise the host would create them as empty
@@ -84,7 +87,10 @@ public record GroupCatalogueState(
                 1,
                 false,
                 new DeletedGroupRecords(
-                        DeletedGroupRecords.NONE.pending(), new TreeSet<>(names), DeletedGroupRecords.NONE.inDoubt()));
+                        DeletedGroupRecords.NONE.pending(),
+                        new TreeSet<>(names),
+                        DeletedGroupRecords.NONE.inDoubt(),
+                        0));
     }
 
     private static void requireDistinctNumbers(Collection<GroupMetadata> groups, long nextGroup, long nextKey) {
@@ -255,6 +261,9 @@ public record GroupCatalogueState(
 
     /** Returns the oldest encoding version that can represent this catalogue. */
     private int version() {
+        if (deletions.epoch() > 0) {
+            return WITH_EPOCH;
+        }
         if (!deletions.inDoubt().isEmpty()) {
             return WITH_DOUBTS;
         }
@@ -287,6 +296,9 @@ public record GroupCatalogueState(
         if (version >= WITH_DOUBTS) {
             out.ids(deletions.inDoubt());
         }
+        if (version >= WITH_EPOCH) {
+            out.int64(deletions.epoch());
+        }
         return out.toByteArray();
     }
 
@@ -294,7 +306,7 @@ public record GroupCatalogueState(
         ByteReader in = new ByteReader(bytes);
         int version = in.int8("version");
         ByteReader.require(
-                version >= FIRST_VERSION && version <= WITH_DOUBTS,
+                version >= FIRST_VERSION && version <= WITH_EPOCH,
                 "version",
                 version + " is not known here, update this node");
         List<Long> hosts = in.ids("hosts");
@@ -314,6 +326,9 @@ public record GroupCatalogueState(
                 version >= WITH_DELETIONS ? DeletedGroupRecords.read(in) : DeletedGroupRecords.NONE;
         if (version >= WITH_DOUBTS) {
             deletions = deletions.withInDoubt(in.ids("inDoubt"));
+        }
+        if (version >= WITH_EPOCH) {
+            deletions = deletions.withEpochAtLeast(in.int64("epoch"));
         }
         in.end("catalogue");
         try {

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.leader.CatalogueView;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.CancelDeletes;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
@@ -51,6 +52,14 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     public void catchUp(Reply<CatalogueView> reply) {
         updater.catchUp(
                 updater.timing().nanoTime() + updater.timing().electionNanos(),
+                ReplyCallbackFactory.onDone(reply, reply::done));
+    }
+
+    @Override
+    public void cancelDeletes(long deadlineNanos, Reply<CatalogueView> reply) {
+        updater.change(
+                deadlineNanos,
+                (state, answers) -> new CancelDeletes(state.deletions().epoch() + 1),
                 ReplyCallbackFactory.onDone(reply, reply::done));
     }
 

@@ -17,6 +17,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.EntryEnvelope;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -54,6 +55,7 @@ class EffectFormatsTest {
             new EffectLogEntry.RecordOutcomes(),
             new EffectLogEntry.Keyed(0, new byte[] {'k'}, new byte[] {1}, new KeyMemoryBudget(64, 128)),
             new EffectLogEntry.ShrinkKeys(new KeyMemoryBudget(64, 128)),
+            new EffectLogEntry.ReopenGroup(100),
             new EffectLogEntry.StartLevel10());
 
     private interface Parser {
@@ -96,6 +98,13 @@ class EffectFormatsTest {
             state.timers.put(new PendingEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
         }
         return state;
+    }
+
+    @Test
+    void readsTheEntryThatReopensAGroup() throws MalformedException {
+        byte[] data = {EntryEnvelope.EFFECTS, 24, 0, 0, 0, 0, 0, 0, 0, 100};
+        assertThat(EffectLogEntry.decode(data)).isEqualTo(new EffectLogEntry.ReopenGroup(100));
+        assertThat(EntryEnvelope.RequireVersion.in(data).level()).isEqualTo(11);
     }
 
     @Test

@@ -186,7 +186,7 @@ class GroupCatalogueTest {
                 new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
         List<GroupCatalogueCommand> commands = List.of(
                 create("t", key),
-                new GroupCatalogueCommand.Delete("carts", 2, false, false),
+                new GroupCatalogueCommand.Delete("carts", 2, false, false, 0),
                 dropped("carts/0", 2, 1, 3),
                 new GroupCatalogueCommand.Reserve(key + 3, 1),
                 new GroupCatalogueCommand.Found(
@@ -213,7 +213,7 @@ class GroupCatalogueTest {
         catalogue.apply(create("t", 1));
         GroupCatalogueCommand delete =
                 GroupCatalogueCommand.CODEC.decode(HexFormat.of().parseHex("0c0000000174000000000000000101"));
-        assertEquals(new GroupCatalogueCommand.Delete("t", 1, true, true), delete);
+        assertEquals(new GroupCatalogueCommand.Delete("t", 1, true, true, 0), delete);
         assertEquals(
                 11,
                 CompatibilityVersion.needed(delete, GroupCatalogueCommand.CODEC, 0, 0)
@@ -233,9 +233,44 @@ class GroupCatalogueTest {
     }
 
     @Test
+    void aCancelledDeleteHasNoEffectUnlessItIsInDoubt() throws Exception {
+        voters(1L);
+        catalogue.apply(create("t", 1));
+        catalogue.apply(create("u", 2));
+        catalogue.apply(ofLevel11("0e0000000000000002", new GroupCatalogueCommand.CancelDeletes(2)));
+        catalogue.apply(new GroupCatalogueCommand.CancelDeletes(1));
+        for (long epoch = 0; epoch < 2; epoch++) {
+            assertEquals(
+                    GroupCatalogue.OUTDATED,
+                    catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, epoch)));
+        }
+        catalogue.apply(ofLevel11(
+                "0d00000001740000000000000001010000000000000002",
+                new GroupCatalogueCommand.Delete("t", 1, true, false, 2)));
+        catalogue.apply(new GroupCatalogueCommand.Delete("u", 2, true, true, 0));
+        catalogue.apply(dropped("t", 1, 1, 1));
+        catalogue.apply(dropped("u", 2, 1, 1));
+
+        String snapshot = "0500000001000000000000000100000000000000030000000000000003000000000000000000"
+                + "00000000000000000000000100000000000000020000000000000002";
+        assertEquals(snapshot, HexFormat.of().formatHex(catalogue.state().encode()));
+        assertEquals(
+                catalogue.state(), GroupCatalogueState.decode(HexFormat.of().parseHex(snapshot)));
+    }
+
+    private static GroupCatalogueCommand ofLevel11(String hex, GroupCatalogueCommand command) {
+        assertEquals(hex, HexFormat.of().formatHex(GroupCatalogueCommand.CODEC.encode(command)));
+        assertEquals(
+                11,
+                CompatibilityVersion.needed(command, GroupCatalogueCommand.CODEC, 0, 0)
+                        .level());
+        return GroupCatalogueCommand.CODEC.decode(HexFormat.of().parseHex(hex));
+    }
+
+    @Test
     void lateCopiesBringNoDeletedGroupBack() {
         List<GroupCatalogueCommand> commands = live();
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true, false));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true, false, 0));
         Stream.of(1L, 2L).forEach(host -> catalogue.apply(dropped("t", 4, host, 3)));
         Stream.of(1L, 2L, 3L, 4L).forEach(host -> {
             catalogue.apply(dropped("carts/0", 2, host, 3));
@@ -255,7 +290,7 @@ class GroupCatalogueTest {
         voters(1L);
         catalogue.apply(create("t", 1));
         voters(1L, 2L, 3L);
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, 0));
         catalogue.apply(dropped("t", 1, 2, 1));
         catalogue.apply(dropped("t", 1, 3, 0));
         assertEquals(
