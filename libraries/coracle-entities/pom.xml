@@ -66,6 +66,7 @@
                     <include>dev/coracle/entities/simulation/**</include>
                     <include>**/ShardAccess*.class</include>
                     <include>**/SubmittedAttempt*.class</include>
+                    <include>**/TaskKeyProbe.class</include>
                   </includes>
                 </configuration>
               </execution>

@@ -75,9 +75,11 @@ public interface Entity<S> extends EntityView<S> {
      * the handler returns runs on this entity. An unfinished task with the same name is replaced, as if it had been
      * {@linkplain #cancelTask canceled}. Deleting the entity cancels its tasks.
      *
-     * @param name the task's name, 1 to 200 bytes in UTF-8. Name a periodic task after its work, such as its date.
-     *     Otherwise, its runs after a restore get the idempotency keys of the lost runs, whatever their input
+     * @param name the task's name, 1 to 200 bytes in UTF-8
      * @param task the task's type, which the entity type must list with {@link EntityType#task}
+     * @param input identifies the work. A task that is started again after a restore keeps its idempotency key if its name
+     *     and input are the same. An input that contains the current time or a new ID gives a new key, except in a
+     *     timer that a call has scheduled
      * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
      */
     default <I> void start(String name, Task<S, I> task, I input) {

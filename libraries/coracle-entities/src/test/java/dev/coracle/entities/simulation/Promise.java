@@ -24,7 +24,7 @@ enum Promise {
     TASK_RELEASE,
     /** All attempts at a task have one idempotency key, which no other task has, also after crashes and restores. */
     TASK_KEYS,
-    /** Timers, messages and outcomes that are repeated after a restore or recovery give their tasks the same keys. */
+    /** Timers, messages and outcomes that are repeated after a restore or recovery give equal tasks the same keys. */
     REPEATED_KEYS,
     /** At most one command of a task takes effect, and none after a cancellation, replacement, deletion or timeout. */
     TASK_RESULTS,

@@ -6,6 +6,7 @@ import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.rule.TaskKeyProbe;
 import dev.coracle.scenarios.operations.ApplicationRelease;
 import java.time.Instant;
 import java.util.Random;
@@ -56,7 +57,8 @@ record Rules(
                 run);
         audit.require(account.service(Integer.class) == fee, Promise.FREE_RULES, "%s has another host's service", run);
         boolean isCall = step.kind() == Step.Kind.CALL;
-        run.lineage = (isCall ? new Lineage("run " + run.id, true) : audit.tasks.lineageOf(step)).in(life, level.get());
+        run.lineage =
+                (isCall ? new Lineage("run " + run.id, "", true) : audit.tasks.lineageOf(step)).in(life, level.get());
         // Most runs of one lineage start the same work, so that a restored shard repeats whole chains.
         Rules actions = isCall || random.nextInt(4) == 0 ? this : seededBy(run.lineage);
         try {
@@ -150,7 +152,10 @@ record Rules(
         long task = audit.nextId();
         account.start(name, type, task);
         run.tasks.add(task);
-        audit.tasks.onCreated(Step.resultOf(task), run.lineage.then(type.name() + " " + name));
+        audit.tasks.onTaskCreated(
+                task,
+                run.lineage.then(type.name() + " " + name),
+                TaskKeyProbe.keyForFixedInput(account, type.name(), name));
         run.script.add(model -> model.tasks.put(name, Step.resultOf(task)));
     }
 

@@ -5,11 +5,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** Checks the attempts at each task against earlier attempts, across all hosts, restores and copies. Thread-safe. */
 final class TaskHistory {
+    /**
+     * How a task was started. Its input is its unique ID, which alone would make its key differ from all others.
+     *
+     * @param keyForFixedInput null if the key is not derived from a cause
+     */
+    private record Origin(Lineage lineage, String keyForFixedInput) {}
+
     private final Audit audit;
+    private final Map<Long, Origin> origins = new HashMap<>();
     private final Map<Long, String> keysByTask = new HashMap<>();
     private final Map<String, Long> tasksByKey = new HashMap<>();
     private final Map<Lineage, String> keysByLineage = new HashMap<>();
@@ -58,18 +67,37 @@ final class TaskHistory {
         lineages.put(step, lineage);
     }
 
+    synchronized void onTaskCreated(long task, Lineage lineage, String keyForFixedInput) {
+        origins.put(task, new Origin(lineage, keyForFixedInput));
+        onCreated(Step.resultOf(task), lineage.withInput(task));
+    }
+
     synchronized void onHandlerCall(long task, String key) {
         String firstKey = keysByTask.computeIfAbsent(task, absent -> key);
-        long firstTask = tasksByKey.computeIfAbsent(key, absent -> task);
         audit.require(firstKey.equals(key), Promise.TASK_KEYS, "task %d has the keys %s and %s", task, firstKey, key);
-        Lineage lineage = lineageOf(Step.resultOf(task));
+        requireOnePath(task, key);
+        Origin origin = origins.get(task);
+        if (origin.keyForFixedInput != null) {
+            requireOnePath(task, origin.keyForFixedInput);
+        }
+        requireOneKey(origin.lineage, Objects.requireNonNullElse(origin.keyForFixedInput, key));
+    }
+
+    private void requireOnePath(long task, String key) {
+        long firstTask = tasksByKey.computeIfAbsent(key, absent -> task);
         audit.require(
-                lineage.path().equals(lineageOf(Step.resultOf(firstTask)).path()),
+                origins.get(task)
+                        .lineage
+                        .path()
+                        .equals(origins.get(firstTask).lineage.path()),
                 Promise.TASK_KEYS,
                 "tasks %d and %d have the key %s",
                 firstTask,
                 task,
                 key);
+    }
+
+    private void requireOneKey(Lineage lineage, String key) {
         String earlierKey = keysByLineage.computeIfAbsent(lineage, absent -> key);
         audit.require(
                 earlierKey.equals(key) || !lineage.keepsKeys(),

@@ -60,8 +60,8 @@ class RepeatedWorkKeysTest {
 
     /**
      * Starts a charge, and then takes the first step of {@code plan}: a timer (t), a task (k), a task that is given up
-     * (g), a message (m), one that is refused (r) or undeliverable (u), several timers and messages (f), or a
-     * task that is named after the time (d).
+     * (g), a message (m), one that is refused (r) or undeliverable (u), several timers and messages (f), a
+     * task whose input contains the time (d), or one whose input's type depends on the release (i).
      *
      * @param path names the step among all steps
      */
@@ -83,7 +83,8 @@ class RepeatedWorkKeysTest {
                 case 'r' -> shop.send(TYPE, "bob", new Refuse(), next("r"));
                 case 'u' -> shop.send(TYPE, NOBODY, new Refuse(), next("u"));
                 case 'f' -> fanOut(shop);
-                case 'd' -> shop.start("report " + shop.now(), CHARGE, "report");
+                case 'd' -> shop.start("report", CHARGE, "report " + shop.now());
+                case 'i' -> shop.service(Shard.class).release.startInvoice(shop);
                 default -> {}
             }
             return null;
@@ -119,6 +120,23 @@ class RepeatedWorkKeysTest {
         public Void run(Entity<Shop> shop) {
             shop.send(TYPE, "bob", new Step(text, ""));
             return null;
+        }
+    }
+
+    /** A release of the application, which has its own type for the input of an invoice. */
+    private record Release<I>(Task<Shop, I> task, I input) {
+        static Release<?> first() {
+            record Invoice(long cents) {}
+            return new Release<>(Task.of("invoice", Invoice.class), new Invoice(999));
+        }
+
+        static Release<?> withNote(String note) {
+            record Invoice(long cents, String note) {}
+            return new Release<>(Task.of("invoice", Invoice.class), new Invoice(999, note));
+        }
+
+        void startInvoice(Entity<Shop> shop) {
+            shop.start("invoice", task, input);
         }
     }
 
@@ -158,11 +176,30 @@ class RepeatedWorkKeysTest {
     }
 
     @Test
-    void aPeriodicTaskThatIsNamedAfterItsWorkGetsNoKeyOfALostRun() throws IOException {
+    void aPeriodicTaskGetsTheKeyOfALostRunOnlyIfItsInputIsTheSame() throws IOException {
         Shard original = started("ttd");
         Shard restored = original.restoredAs("shops");
         assertThat(restored.finish()).containsEntry("tt", original.finish().get("tt"));
-        assertThat(restored.keys.get("report")).isNotNull().isNotIn(original.keys.values());
+        restored.keys.keySet().removeIf(input -> !input.startsWith("report"));
+        assertThat(restored.keys.values()).hasSize(1).doesNotContainAnyElementsOf(original.keys.values());
+    }
+
+    @Test
+    void theKeysOfACallsTimerIgnoreTheInput() throws IOException {
+        Shard original = started("td");
+        Shard restored = original.restoredAs("shops");
+        assertThat(restored.finish()).hasSize(2).isNotEqualTo(original.finish());
+        assertThat(restored.keys.values()).containsExactlyElementsOf(original.keys.values());
+    }
+
+    @Test
+    void aFieldThatIsAppendedToTheInputChangesTheKeyOnlyIfItIsSet() throws IOException {
+        Shard original = new Shard("shops", 1, 11, Release.first());
+        original.call("ann", new Step("", "tti"));
+        Shard unset = original.restoredAs("shops", Release.withNote(null));
+        Shard set = original.restoredAs("shops", Release.withNote("urgent"));
+        assertThat(unset.finish()).containsKey("invoice").isEqualTo(original.finish());
+        assertThat(set.finish().get("invoice")).isNotNull().isNotIn(original.keys.values());
     }
 
     @Test
@@ -314,6 +351,7 @@ class RepeatedWorkKeysTest {
 
         final Queue<Batch.Send> outbox = new ArrayDeque<>();
         final InMemoryShard machine;
+        final Release<?> release;
         int level;
         boolean isBroken;
         boolean isRepetition;
@@ -324,6 +362,11 @@ class RepeatedWorkKeysTest {
         private Instant now = Instant.ofEpochSecond(1_000_000);
 
         Shard(String name, long source, int level) {
+            this(name, source, level, null);
+        }
+
+        Shard(String name, long source, int level, Release<?> release) {
+            this.release = release;
             this.source = source;
             this.level = level;
             ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
@@ -332,17 +375,27 @@ class RepeatedWorkKeysTest {
                 keys.put(path, attempt.idempotencyKey());
                 return null;
             });
+            if (release != null) {
+                services.add(release.task(), (invoice, attempt) -> {
+                    keys.put("invoice", attempt.idempotencyKey());
+                    return null;
+                });
+            }
             services.add(RESERVE, (step, attempt) -> step);
             services.add(HOPELESS, (step, attempt) -> {
                 throw new IOException("the provider is down");
             });
-            machine = new InMemoryShard(TYPE, name + "/0");
+            machine = new InMemoryShard(release == null ? TYPE : TYPE.task(release.task()), name + "/0");
             machine.setEnvironment(new UnitTestShardEnvironment(services, () -> now, attempts::add, now));
         }
 
         /** Returns a shard with this one's rows and outbox, and a later time. */
         Shard restoredAs(String name) throws IOException {
-            Shard restored = new Shard(name, name.equals(TYPE.name()) ? source : source + 1, level);
+            return restoredAs(name, release);
+        }
+
+        Shard restoredAs(String name, Release<?> deployed) throws IOException {
+            Shard restored = new Shard(name, name.equals(TYPE.name()) ? source : source + 1, level, deployed);
             ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
             machine.snapshot().writeTo(snapshot);
             restored.machine.restore(new ByteArrayInputStream(snapshot.toByteArray()));

@@ -79,9 +79,13 @@ public final class WorkCause {
                 .array();
     }
 
-    /** Returns the idempotency key of a task that the command starts. */
-    public UUID taskKey(String type, String name) {
-        ByteBuffer key = ByteBuffer.wrap(digest(hash, context + '\0' + type + '\0' + name));
+    /**
+     * Returns the idempotency key of a task that the command starts. A stored hash omits the time, so the key then covers
+     * the input, or new work after a restore would get the keys of lost work. It never covers the input's schema.
+     */
+    public UUID taskKey(String type, String name, SchemaTaggedValue input) {
+        byte[] task = digest(hash, context + '\0' + type + '\0' + name);
+        ByteBuffer key = ByteBuffer.wrap(hash.length == 0 ? task : digest(task, input.value()));
         // Some providers accept only version 4.
         return new UUID((key.getLong() & ~0xF000L) | 0x4000L, (key.getLong() & -1L >>> 2) | Long.MIN_VALUE);
     }
@@ -123,8 +127,12 @@ public final class WorkCause {
     }
 
     private static byte[] digest(byte[] prefix, String text) {
+        return digest(prefix, text.getBytes(UTF_8));
+    }
+
+    private static byte[] digest(byte[] prefix, byte[] rest) {
         MessageDigest md5 = MD5.get();
         md5.update(prefix);
-        return md5.digest(text.getBytes(UTF_8));
+        return md5.digest(rest);
     }
 }
