@@ -33,16 +33,6 @@ public interface StateMachine {
         }
 
         /**
-         * Returns whether this view must not be written yet, because a later entry of the same term may show that it is
-         * wrong. The node keeps applying entries and asks again. It stops waiting once it has applied an entry of a
-         * later term, if it lacks disk space, or if a snapshot is requested while there is no leader. The event loop's
-         * thread calls this, so it must be thread-safe and must not block.
-         */
-        default boolean awaitsConfirmation() {
-            return false;
-        }
-
-        /**
          * Frees the resources that this view of the state holds. Called by the thread that wrote the snapshot, even if
          * writing failed or never began.
          */
@@ -127,6 +117,24 @@ public interface StateMachine {
      * </ul>
      */
     default @Nullable String snapshotFault() {
+        return null;
+    }
+
+    /**
+     * Returns whether a written snapshot must not take effect yet, because a later entry of the same term may show that
+     * its state is wrong. The node keeps applying entries and asks again. It stops waiting once it has applied an entry
+     * of a later term, if it lacks disk space, or if a snapshot is requested while there is no leader. The event loop's
+     * thread calls this, so it must be thread-safe and must not block.
+     */
+    default boolean awaitsConfirmation(SnapshotMetadata metadata) {
+        return false;
+    }
+
+    /**
+     * Describes how the applied entries have shown the state to be wrong, or returns null. The node then discards the
+     * snapshots that it writes. The event loop's thread calls this, so it must be thread-safe and must not block.
+     */
+    default @Nullable String contradiction() {
         return null;
     }
 

@@ -21,6 +21,7 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.access.FrameworkAccess;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -28,10 +29,12 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -148,6 +151,39 @@ class ChangedRuleTest {
         }
     }
 
+    /** Copies nothing for a snapshot, and instead lets commands wait until the view is closed. */
+    private final class LockingAccount extends Account {
+        private final World world;
+        private CompletableFuture<Boolean> unlocked = CompletableFuture.completedFuture(true);
+
+        LockingAccount(long limit, World world) {
+            super(limit);
+            this.world = world;
+        }
+
+        @Override
+        public Long apply(Long cents) {
+            BlockingWaitUtils.uninterruptibly(world.threads(), unlocked);
+            return super.apply(cents);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            unlocked = new CompletableFuture<>();
+            return new PinnedState() {
+                @Override
+                public void writeTo(OutputStream out) throws IOException {
+                    out.write(Codec.int64().encode(balance));
+                }
+
+                @Override
+                public void close() {
+                    unlocked.complete(true);
+                }
+            };
+        }
+    }
+
     private final class ActiveAccount extends Account implements ActiveStateMachine<Long, Long> {
         ActiveAccount(long limit) {
             super(limit);
@@ -181,6 +217,7 @@ class ChangedRuleTest {
         return switch (storage) {
             case "disk" -> new DiskAccount(limit, world.disk());
             case "in place" -> new InPlaceAccount(limit, world.disk());
+            case "locking" -> new LockingAccount(limit, world);
             case "effects" -> new ActiveAccount(limit);
             default -> new Account(limit);
         };
@@ -304,6 +341,40 @@ class ChangedRuleTest {
         assertThatThrownBy(() -> machines.await(followers.get(0).propose(1L)));
         followers.forEach(this::assertDiffers);
         assertThat(balance(member(1, 3, LENIENT))).isEqualTo(DEPOSIT + 1);
+    }
+
+    @Test
+    void aFollowerWhoseSnapshotsDelayCommandsKeepsApplying() {
+        storage = "locking";
+        settings = builder -> builder.snapshotEntries(3);
+        var leader = member(0, 3, LENIENT);
+        var followers = List.of(member(1, 3, LENIENT), member(2, 3, LENIENT));
+        machines.await(leader.transferLeadership(1));
+
+        CompletableFuture<Long> last = leader.propose(1L);
+        for (int i = 1; i < 30; i++) {
+            last = last.thenCompose(sum -> leader.propose(1L).thenCombine(leader.propose(0L), Math::max));
+        }
+        machines.await(last);
+
+        followers.forEach(follower -> assertThat(balance(follower)).isEqualTo(30));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"heap", "disk", "in place"})
+    void aSnapshotThatPrecedesTheRecordOfADifferenceIsDiscarded(String kind) {
+        storage = kind;
+        settings = builder -> builder.snapshotEntries(1);
+        var leader = member(0, 3, LENIENT);
+        member(1, 3, LENIENT);
+        var changed = member(2, 3, STRICT);
+        machines.await(leader.transferLeadership(1));
+
+        machines.await(leader.propose(DEPOSIT));
+
+        assertDiffers(changed);
+        machines.run(2, world -> changed.close());
+        assertThat(balance(member(2, 3, LENIENT))).isEqualTo(DEPOSIT);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
@@ -15,7 +14,6 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Failure;
 import dev.coracle.node.KeptState;
-import dev.coracle.node.StateMachine.PinnedSnapshot;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -160,14 +158,13 @@ class OutcomeDivergenceDetectorTest {
     void aSnapshotWaitsForTheRecordAndFailsIfItDiffers() {
         Member follower = new Member(10);
         follower.deposit(11);
-        PinnedSnapshot pinned = follower.state.snapshot(follower.applied());
-        assertThat(pinned.awaitsConfirmation()).isTrue();
+        SnapshotMetadata snapshot = follower.applied();
+        assertThat(follower.state.awaitsConfirmation(snapshot)).isTrue();
 
         follower.record(OutcomeRecord.APPLIED);
 
-        assertThat(pinned.awaitsConfirmation()).isFalse();
-        assertThatThrownBy(() -> pinned.writeTo(OutputStream.nullOutputStream()))
-                .hasMessageContaining("refuses the command of entry 2");
+        assertThat(follower.state.awaitsConfirmation(snapshot)).isFalse();
+        assertThat(follower.state.contradiction()).contains("refuses the command of entry 2");
         assertThat(follower.state.effectsMayPin()).isFalse();
     }
 

@@ -392,7 +392,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         long termBefore = nodeState.term();
         boolean overloaded = threadIsOverloaded.getAsBoolean();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos);
-        int rareWork = snapshots.takeResult();
+        int rareWork = snapshots.takeResult(nodeState.applied());
         if (firstSnapshot.isHolding()) {
             commits.releaseCommitted(nowNanos);
             reads.queueReached();
@@ -415,7 +415,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         work += handleReadies(nowNanos);
         messageIntake.sendReadReplies(nowNanos);
         uncommitted.release(core.committed());
-        snapshots.startDueWork(nowNanos, nodeState.applied());
+        snapshots.startDueWork(nowNanos);
         compaction.compact();
         if (applier.changesMembers()) {
             // Send the commit index to the followers before the state machine sees a configuration change. A removed
@@ -725,7 +725,6 @@ public final class RaftEventLoop extends AbstractNodeWorker {
      * after the node has stopped. This method runs application code, and may therefore block.
      */
     public void closeViews() {
-        snapshots.dropUnconfirmed();
         StateMachineTask done = applier.takeDone();
         while (done != null) {
             if (done instanceof StateMachineTask.Pin pin && pin.pinned != null) {

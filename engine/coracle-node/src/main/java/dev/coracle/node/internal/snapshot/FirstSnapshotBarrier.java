@@ -41,7 +41,7 @@ public final class FirstSnapshotBarrier {
     /** The index of the last entry that waited for a snapshot which failed, or 0. No command waits after that. */
     private long liftedIndex;
 
-    /** Whether the captured state waits for later entries, which therefore must not wait for it. */
+    /** Whether the written snapshot waits for later entries, which therefore must not wait for it. */
     private boolean awaitsEntries;
 
     private long retryAtTick;

@@ -49,9 +49,6 @@ public final class SnapshotCoordinator {
     /** The number of tasks submitted to the snapshot writer whose results have not been collected. */
     private int outstanding;
 
-    /** The captured state that waits for later entries before it is written, or null. */
-    private volatile @Nullable CapturedSnapshotState unconfirmed;
-
     /** The last applied index when the snapshot store last asked for room, for example to receive a snapshot. */
     private long roomDemandIndex;
 
@@ -91,20 +88,40 @@ public final class SnapshotCoordinator {
     }
 
     /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
-    public int takeResult() {
+    public int takeResult(long applied) {
         // Take no result while the queue of disk writes is full, because a finished snapshot's metadata must be added
         // to that queue.
         if (outstanding == 0 || !writes.hasRoom()) {
             return 0;
         }
-        SnapshotWriterTask.Result result = channels.snapshotResults().poll();
-        outstanding -= result == null ? 0 : 1;
+        SnapshotWriterTask.Result result = channels.snapshotResults().peek();
+        // Delay the record, and not the writing, because an open view may block the entries that confirm it.
+        boolean waits = result instanceof SnapshotWriterTask.Written written
+                && written.failure() == null
+                && expectsConfirmation(written.snapshot(), applied)
+                && stateMachine.awaitsConfirmation(written.snapshot());
+        firstSnapshot.setAwaitsEntries(waits);
+        if (result == null || waits) {
+            return 0;
+        }
+        channels.snapshotResults().remove();
+        outstanding--;
         if (result instanceof SnapshotWriterTask.Outcome outcome) {
             onSnapshotOutcome(outcome);
         } else if (result instanceof SnapshotWriterTask.Cleaned cleaned) {
             cleanup.finish(cleaned);
         }
-        return result == null ? 0 : 1;
+        return 1;
+    }
+
+    private boolean expectsConfirmation(SnapshotMetadata written, long applied) {
+        // A full disk takes no further entry until a snapshot has made room.
+        boolean isStuck = (!store.hasSpace() || written.index() <= roomDemandIndex) && applied >= core.committed();
+        boolean isForced = schedule.hasRequests() && core.leader() == RawNode.NONE && applied >= log.lastIndex();
+        return written.index() >= schedule.newest().index()
+                && log.term(applied) <= written.term()
+                && !isStuck
+                && !isForced;
     }
 
     private void onSnapshotOutcome(SnapshotWriterTask.Outcome result) {
@@ -128,9 +145,14 @@ public final class SnapshotCoordinator {
 
     private void onSnapshotWritten(SnapshotWriterTask.Written written) {
         SnapshotMetadata snapshot = written.snapshot();
+        String contradiction = stateMachine.contradiction();
         if (written.failure() != null) {
             firstSnapshot.onSnapshotFailed();
             endSnapshot("it could not be written: " + written.failure(), snapshot);
+        } else if (contradiction != null) {
+            cleanup.onStored(snapshot.id());
+            firstSnapshot.onSnapshotFailed();
+            endSnapshot(contradiction, snapshot);
         } else if (snapshot.index() == schedule.newest().index()) {
             // This snapshot replaces one with the same index, so the log already has its metadata.
             endSnapshot(null, snapshot);
@@ -154,43 +176,13 @@ public final class SnapshotCoordinator {
         endSnapshot(null, snapshot);
     }
 
-    /** Takes a captured, unchanging view of the state machine, which {@link #startDueWork} has written. */
+    /** Passes a captured, unchanging view of the state machine to the worker that writes it as a snapshot. */
     public void onPinned(StateMachineTask.Pin pin) {
         CapturedSnapshotState pinned = pin.pinned;
         if (pinned == null) {
             throw Check.fail("the applier pinned nothing");
         }
-        unconfirmed = pinned;
-    }
-
-    private void writeIfConfirmed(long applied) {
-        CapturedSnapshotState pinned = unconfirmed;
-        if (pinned != null) {
-            boolean waits = expectsConfirmation(pinned.metadata, applied) && pinned.state.awaitsConfirmation();
-            firstSnapshot.setAwaitsEntries(waits);
-            if (!waits) {
-                unconfirmed = null;
-                handToSnapshotWriter(new SnapshotWriterTask.Write(pinned));
-            }
-        }
-    }
-
-    private boolean expectsConfirmation(SnapshotMetadata pinned, long applied) {
-        // A full disk takes no further entry until a snapshot has made room.
-        boolean isStuck = (!store.hasSpace() || pinned.index() <= roomDemandIndex) && applied >= core.committed();
-        boolean isForced = schedule.hasRequests() && core.leader() == RawNode.NONE && applied >= log.lastIndex();
-        return pinned.index() >= schedule.newest().index()
-                && log.term(applied) <= pinned.term()
-                && !isStuck
-                && !isForced;
-    }
-
-    /** Closes a captured state that was never written. Called after the node has stopped. */
-    public void dropUnconfirmed() {
-        CapturedSnapshotState pinned = unconfirmed;
-        if (pinned != null) {
-            pinned.drop();
-        }
+        handToSnapshotWriter(new SnapshotWriterTask.Write(pinned));
     }
 
     /** Called when the Raft core has accepted a leader's snapshot, whose metadata is about to be written to the log. */
@@ -237,11 +229,10 @@ public final class SnapshotCoordinator {
     }
 
     /**
-     * Starts whichever of these is due: deleting old snapshots, taking or writing a new snapshot, or checking that the newest one
+     * Starts whichever of these is due: deleting old snapshots, taking a new snapshot, or checking that the newest one
      * is readable.
      */
-    public void startDueWork(long nowNanos, long applied) {
-        writeIfConfirmed(applied);
+    public void startDueWork(long nowNanos) {
         beginCleaning();
         beginSnapshot(nowNanos);
     }
