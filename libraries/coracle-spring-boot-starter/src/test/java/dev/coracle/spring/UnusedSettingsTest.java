@@ -61,7 +61,7 @@ class UnusedSettingsTest {
             ignore-cluster=7 cluster-name=x application-name=x dialect=raft-rs priority=7 request-timeout=7s tick-interval=7ms
             election-ticks=7 heartbeat-ticks=7 snapshot-entries=7 snapshot-bytes=7MB snapshot-interval=7s catch-up-entries=7
             max-snapshot-transfers=7 snapshot-bytes-per-second=7MB segment-bytes=7MB max-entry-bytes=7MB max-pending-bytes=7MB
-            daemon-threads=false application-version=7 effects-since=7 max-effect-bytes=7MB keep-keys=7h
+            daemon-threads=false application-version=7 rollback-window=7h effects-since=7 max-effect-bytes=7MB keep-keys=7h
             backup.keep=3 accept-codec-shape=shape-1a2b3c4d skip-entry=7:7 certificate-roles=true ssl.bundle=missing
             tls-file=missing insecure=true client.repeat-lost-queries=false""".split("\\s+"));
 
