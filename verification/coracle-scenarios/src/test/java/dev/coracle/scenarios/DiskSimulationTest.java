@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Runs a few seeds with state machines on disk. {@code ./coracle simulate --disk} runs any other seed. */
 @Tag("slow")
 class DiskSimulationTest {
-    private static final int SEEDS = 2;
+    private static final int SEEDS = 4;
 
     private static SeedRange.Sum sum;
 
