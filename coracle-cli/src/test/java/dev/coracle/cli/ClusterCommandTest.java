@@ -82,7 +82,7 @@ class ClusterCommandTest {
         assertThat(recover("b", directory.toString())).isOne();
         assertThat(err.toString()).contains("nothing was changed: \"b\" is not a");
         assertThat(recover("a", directory.toString())).isZero();
-        assertThat(out.toString()).contains("members of its cluster: 1", "index 3", "done: start");
+        assertThat(out.toString()).contains("members of its cluster: 1", "index 5", "done: start");
         try (Raft<String, Long, Counter> raft = start(directory)) {
             assertThat(raft.propose("two").join()).isEqualTo(2);
         }

@@ -11,12 +11,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SqlRulesTest {
+    @Test
+    void unusualWhiteSpaceHidesNoFunction() {
+        assertThatThrownBy(() -> Sql.checkCommand(Sql.transaction(Sql.of("INSERT INTO t VALUES (random \13\uFEFF())"))))
+                .hasMessageContaining("Pass one as a parameter");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             INSERT INTO t VALUES (random())                                   | Pass one as a parameter
             INSERT INTO t VALUES ("RANDOM" ())                                | Pass one as a parameter
             INSERT INTO t VALUES ([randomblob]/*x*/(4))                       | Pass one as a parameter
-            INSERT INTO t VALUES (random \13\uFEFF())                         | Pass one as a parameter
             INSERT INTO t VALUES ($a('), random(), $b('))                     | Pass one as a parameter
             INSERT INTO t SELECT CAST(random() AS TEXT)                       | Pass one as a parameter
             INSERT INTO t SELECT 1 FROM a JOIN b ON random()                  | Pass one as a parameter
