@@ -12,9 +12,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SqlRulesTest {
     @Test
-    void unusualWhiteSpaceHidesNoFunction() {
-        assertThatThrownBy(() -> Sql.checkCommand(Sql.transaction(Sql.of("INSERT INTO t VALUES (random \13\uFEFF())"))))
-                .hasMessageContaining("Pass one as a parameter");
+    void unusualWhiteSpaceHidesNothing() {
+        assertRefused(Sql.transaction(Sql.of("INSERT INTO t VALUES (random \13\uFEFF())")), "Pass one as a parameter");
+        assertRefused(
+                Sql.transaction(Sql.of("INSERT INTO t SELECT ?1FROM (a\u2028, 'sqlite_master')")),
+                "Read them in a query");
     }
 
     @ParameterizedTest
@@ -39,7 +41,6 @@ class SqlRulesTest {
             ALTER TABLE t RENAME a TO oid                                     | Rebuild the table
             INSERT INTO t SELECT file FROM pragma_database_list               | Read them in a query
             INSERT INTO t SELECT 1 FROM u, main.'dbstat'                      | Read them in a query
-            INSERT INTO t SELECT ?1FROM (a\u2028, 'sqlite_master')            | Read them in a query
             DELETE FROM t WHERE a IN 'pragma_compile_options'                 | Read them in a query
             INSERT INTO sqlite_schema VALUES (1, 2, 3, 4, 5)                  | Read them in a query
             UPDATE OR IGNORE 'sqlite_sequence' SET seq = 1                    | Sql.migration
