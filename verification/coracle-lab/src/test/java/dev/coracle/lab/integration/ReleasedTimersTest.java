@@ -114,6 +114,7 @@ class ReleasedTimersTest {
         fireTimers("imported");
     }
 
+    @SuppressWarnings("try") // The host only has to run.
     private void fireTimers(String directory) throws Exception {
         keys.clear();
         try (var unused = start(directory, DUE_MILLIS - System.currentTimeMillis())) {
