@@ -77,6 +77,18 @@ public interface Codec<T extends @Nullable Object> {
         T decodeResult(byte[] bytes, byte[] writersShape);
     }
 
+    /**
+     * A function for {@link #ofChecked}, which may throw a checked exception.
+     *
+     * @param <A> the type of the argument
+     * @param <B> the type of the result
+     */
+    @FunctionalInterface
+    interface CheckedFunction<A extends @Nullable Object, B extends @Nullable Object> {
+        /** Serializes or deserializes the argument, or throws if it is invalid. */
+        B apply(A argument) throws Exception;
+    }
+
     /** Returns a codec that encodes strings as UTF-8. It rejects unpaired surrogates and malformed UTF-8. */
     static Codec<String> utf8() {
         return new Plain<>() {
@@ -171,13 +183,57 @@ public interface Codec<T extends @Nullable Object> {
             public T decode(byte[] bytes) {
                 try {
                     return decode.apply(bytes);
-                } catch (IllegalArgumentException e) {
-                    throw e;
                 } catch (RuntimeException e) {
-                    throw new IllegalArgumentException(bytes.length + " bytes cannot be decoded: " + e, e);
+                    throw invalid(bytes.length + " bytes cannot be decoded", e);
                 }
             }
         };
+    }
+
+    /**
+     * Returns a codec that delegates to functions that may throw checked exceptions, such as the parsers of Protocol
+     * Buffers. Any exception from either function is reported as an {@link IllegalArgumentException}, meaning that the
+     * value or the bytes are invalid.
+     *
+     * <pre>{@code
+     * static final Codec<Command> COMMANDS = Codec.ofChecked(Command::toByteArray, Command::parseFrom);
+     * }</pre>
+     *
+     * @param encode serializes a value to an array that is not modified afterward
+     * @param decode deserializes a value, and must not keep a reference to the array
+     */
+    static <T extends @Nullable Object> Codec<T> ofChecked(
+            CheckedFunction<? super T, byte[]> encode, CheckedFunction<byte[], ? extends T> decode) {
+        Objects.requireNonNull(encode, "encode");
+        Objects.requireNonNull(decode, "decode");
+        return new Codec<>() {
+            @Override
+            public byte[] encode(T value) {
+                try {
+                    return encode.apply(value);
+                } catch (Exception e) {
+                    throw invalid("the value cannot be encoded", e);
+                }
+            }
+
+            @Override
+            public T decode(byte[] bytes) {
+                try {
+                    return decode.apply(bytes);
+                } catch (Exception e) {
+                    throw invalid(bytes.length + " bytes cannot be decoded", e);
+                }
+            }
+        };
+    }
+
+    private static IllegalArgumentException invalid(String problem, Exception cause) {
+        if (cause instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+        return cause instanceof IllegalArgumentException known
+                ? known
+                : new IllegalArgumentException(problem + ": " + cause, cause);
     }
 
     /** Returns a codec that encodes an {@code Integer} as four bytes in big-endian order. */
