@@ -33,7 +33,8 @@ module dev.coracle {
             dev.coracle.entities,
             dev.coracle.store;
     exports dev.coracle.internal.settings to
-            dev.coracle.cli;
+            dev.coracle.cli,
+            dev.coracle.commands;
     exports dev.coracle.internal.status to
             dev.coracle.metrics;
     exports dev.coracle.internal.tls to

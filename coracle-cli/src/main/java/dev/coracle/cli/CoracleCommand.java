@@ -62,7 +62,7 @@ final class CoracleCommand implements Runnable {
         }
     }
 
-    /** Provides the build's version, commit and level. */
+    /** Provides the build's version, release, commit and level. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() throws IOException {
@@ -74,7 +74,8 @@ final class CoracleCommand implements Runnable {
             }
             String version = CoracleCommand.class.getPackage().getImplementationVersion();
             return new String[] {
-                "coracle " + (version == null ? "(not from a jar)" : version) + " (commit "
+                "coracle " + (version == null ? "(not from a jar)" : version) + " (release "
+                        + CompatibilityVersion.RELEASE + ", commit "
                         + git.getProperty("git.commit.id.abbrev", "unknown") + ", level " + CompatibilityVersion.LEVEL
                         + ")"
             };

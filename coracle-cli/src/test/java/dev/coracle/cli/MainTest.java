@@ -86,9 +86,10 @@ class MainTest {
     }
 
     @Test
-    void versionHasTheCommitAndTheLevel() {
+    void versionHasTheReleaseTheCommitAndTheLevel() {
         assertThat(run("--version")).isZero();
-        assertThat(out.toString()).matches("coracle .+ \\(commit ([0-9a-f]{8}|unknown), level \\d+\\)\\R");
+        assertThat(out.toString())
+                .matches("coracle .+ \\(release \\d+, commit ([0-9a-f]{8}|unknown), level \\d+\\)\\R");
     }
 
     @Test

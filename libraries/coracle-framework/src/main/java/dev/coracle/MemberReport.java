@@ -39,6 +39,8 @@ import java.util.List;
  * @param requiredLevel the {@code formatLevel} that the cluster requires, as far as the member knows; 0 if the cluster
  *     has no levels, or the member's own level is below 11
  * @param rollbackRemaining how much longer the member must run before its {@link RaftBuilder#rollbackWindow} ends
+ * @param release the number of the member's Coracle release; 0 if the member has not responded, or runs release 10 or
+ *     earlier
  */
 public record MemberReport(
         Member member,
@@ -65,7 +67,8 @@ public record MemberReport(
         GroupCounts groups,
         List<String> advice,
         int requiredLevel,
-        Duration rollbackRemaining) {
+        Duration rollbackRemaining,
+        int release) {
 
     /** Creates a report with unmodifiable copies of the lists. */
     public MemberReport {
@@ -99,14 +102,14 @@ public record MemberReport(
     }
 
     /**
-     * Returns a human-readable summary of the member's Coracle version, data format version and application version, as
-     * far as they are known.
+     * Returns a human-readable summary of the member's Coracle release and version, data format version and application
+     * version, as far as they are known.
      */
     public String versionText() {
         if (formatLevel == 0) {
             return version;
         }
-        return (version.isEmpty() ? "" : version + ", ") + "level " + formatLevel + (onDisk ? " on disk" : "")
-                + ", application " + applicationVersion;
+        return "release " + (release == 0 ? "10 or earlier" : release) + (version.isEmpty() ? "" : ", " + version)
+                + ", level " + formatLevel + (onDisk ? " on disk" : "") + ", application " + applicationVersion;
     }
 }

@@ -157,6 +157,7 @@ final class MembershipCommands {
                 continue;
             }
             member.put("version", report.version())
+                    .put("release", report.release())
                     .put("applicationVersion", report.applicationVersion())
                     .put("requiredLevel", report.requiredLevel())
                     .put("rollbackRemainingMillis", report.rollbackRemaining().toMillis())

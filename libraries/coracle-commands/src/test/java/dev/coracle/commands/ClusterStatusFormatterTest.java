@@ -58,6 +58,7 @@ class ClusterStatusFormatterTest {
                 new GroupCounts(2, 2, 0, 0, 0, 0),
                 List.of(),
                 11,
-                Duration.ZERO);
+                Duration.ZERO,
+                11);
     }
 }

@@ -11,6 +11,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.access.FrameworkAccess;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,7 +78,10 @@ class LevelCommandsTest {
         try (RaftHost host = host("host").start()) {
             assertThat(levelOf(host, "old")).isLessThan(11);
             assertThat(online("status")).contains("rollback to level 10: possible until 2", "in 6 d 23 h");
-            assertThat(online("status", "--json")).contains("\"rollbackEnds\":", "\"requiredLevel\":10");
+            assertThat(online("status")).contains("release " + CompatibilityVersion.RELEASE + ", ");
+            assertThat(online("status", "--json"))
+                    .contains(
+                            "\"rollbackEnds\":", "\"requiredLevel\":10", "\"release\":" + CompatibilityVersion.RELEASE);
             online("backup", backup("10"));
 
             online("require", "--level=11");

@@ -75,6 +75,7 @@ final class ClusterStatusJson {
                 .with("condition", condition.text())
                 .with("silence", report.silence())
                 .with("version", report.version())
+                .with("release", report.release())
                 .with("versionText", report.versionText())
                 .with("term", Long.toUnsignedString(report.term()))
                 .with("leaderForSeconds", report.leaderFor().toSeconds())

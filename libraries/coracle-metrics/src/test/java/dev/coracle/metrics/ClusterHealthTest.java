@@ -188,6 +188,7 @@ class ClusterHealthTest {
                 GroupCounts.UNKNOWN,
                 List.of(),
                 11,
-                Duration.ZERO);
+                Duration.ZERO,
+                11);
     }
 }

@@ -39,6 +39,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The newest version of the data and wire formats (the format level) that this release supports. */
     public static final int LEVEL = Handshake.LEVEL;
 
+    /** The number of this release. It is only shown to operators, and several releases can have the same level. */
+    public static final int RELEASE = 11;
+
     /**
      * The special version number with which older encodings express "format version 3, with a disk-based state
      * machine". Those encodings have no separate flag for such state machines.

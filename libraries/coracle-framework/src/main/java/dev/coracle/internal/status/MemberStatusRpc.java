@@ -90,7 +90,8 @@ public final class MemberStatusRpc {
                 GroupCounts.UNKNOWN,
                 List.of(),
                 0,
-                Duration.ZERO);
+                Duration.ZERO,
+                0);
     }
 
     static MemberReport of(
@@ -132,7 +133,8 @@ public final class MemberStatusRpc {
                 groups,
                 advice,
                 versions.required().level(),
-                versions.rollbackRemaining());
+                versions.rollbackRemaining(),
+                CompatibilityVersion.RELEASE);
     }
 
     /** Encodes a status report. Omits which member the report describes, because the requester already knows that. */
@@ -185,7 +187,9 @@ public final class MemberStatusRpc {
         out.int32(report.advice().size());
         report.advice().forEach(out::text);
         if (stated.covers(CompatibilityVersion.LEVEL_11)) {
-            out.int32(report.requiredLevel()).int64(report.rollbackRemaining().toMillis());
+            out.int32(report.requiredLevel())
+                    .int64(report.rollbackRemaining().toMillis())
+                    .int32(report.release());
         }
         return out.toByteArray();
     }
@@ -256,6 +260,7 @@ public final class MemberStatusRpc {
                 groups,
                 advice,
                 hasLevel ? in.int32("requiredLevel") : 0,
-                Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0));
+                Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0),
+                hasLevel ? in.int32("release") : 0);
     }
 }

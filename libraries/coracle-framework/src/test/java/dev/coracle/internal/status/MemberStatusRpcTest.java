@@ -43,16 +43,21 @@ class MemberStatusRpcTest {
     }
 
     @Test
-    void level11AppendsTheRequiredLevelAndTheRollbackWindow() throws Exception {
-        String reply = reply(false).replace("0000000a00" + HEAP, "0000000b00" + HEAP) + "0000000a" + "00000000000003e8";
+    void level11AppendsTheRequiredLevelTheRollbackWindowAndTheRelease() throws Exception {
+        String reply = reply(false).replace("0000000a00" + HEAP, "0000000b00" + HEAP) + "0000000a" + "00000000000003e8"
+                + "0000000c";
         MemberReport report = report(1, reply + "ff");
         assertThat(report.requiredLevel()).isEqualTo(10);
         assertThat(report.rollbackRemaining()).hasSeconds(1);
+        assertThat(report.versionText()).isEqualTo("release 12, level 11, application 7");
         assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply);
     }
 
     @ParameterizedTest
-    @CsvSource({"false, 'level 10, application 7'", "true, 'level 10 on disk, application 7'"})
+    @CsvSource({
+        "false, 'release 10 or earlier, level 10, application 7'",
+        "true, 'release 10 or earlier, level 10 on disk, application 7'"
+    })
     void eachFieldKeepsItsPositionAndTrailingBytesAreIgnored(boolean onDisk, String version) throws Exception {
         MemberReport report = report(1, reply(onDisk) + "ff");
         assertThat(report.unreadyReason()).isEqualTo("x");

@@ -54,7 +54,8 @@ class SafeStopEvaluatorTest {
                 GroupCounts.UNKNOWN,
                 List.of(),
                 11,
-                Duration.ZERO);
+                Duration.ZERO,
+                11);
     }
 
     private void runs(long host, long leader, List<Long> voters, String unreadyReason, String... warnings) {

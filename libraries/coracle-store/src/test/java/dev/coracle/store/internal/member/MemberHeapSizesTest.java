@@ -44,7 +44,8 @@ class MemberHeapSizesTest {
                 GroupCounts.UNKNOWN,
                 List.of(),
                 11,
-                Duration.ZERO);
+                Duration.ZERO,
+                11);
         heaps.note(round, List.of(report));
     }
 
