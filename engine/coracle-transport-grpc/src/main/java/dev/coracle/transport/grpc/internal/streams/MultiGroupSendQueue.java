@@ -36,12 +36,6 @@ public final class MultiGroupSendQueue implements SendQueue {
     /** The number of bytes that are taken from one group's queue (lane) before the next group is served. */
     private static final int TURN_BYTES = 64 << 10;
 
-    /**
-     * The size in bytes above which no further group's messages are added to a frame. Frames are kept small because an
-     * urgent message, such as a heartbeat, must wait for the frames ahead of it.
-     */
-    private static final int FRAME_BYTES = 256 << 10;
-
     private static final int LANES_PER_LIMIT = 4;
 
     /** The queued items of one Raft group. Guarded by the lock of the enclosing {@code MultiGroupSendQueue}. */

@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  * the link's own tasks, which run one at a time.
  */
 public interface SendQueue {
+    /**
+     * The size in bytes at which a frame ends. The receiver delivers only complete frames, so on a slow link a large
+     * frame would make a healthy leader seem unresponsive.
+     */
+    int FRAME_BYTES = 256 << 10;
+
     /** A queued item for the member {@code to}: either a Raft message or a note (auxiliary data). */
     record Queued(long to, @Nullable Message message, byte @Nullable [] note, int sizeBytes) {
         /** Returns an upper bound for the bytes that this item adds to a frame. */

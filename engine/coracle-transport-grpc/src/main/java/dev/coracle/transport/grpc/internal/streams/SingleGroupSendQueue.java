@@ -86,8 +86,10 @@ public final class SingleGroupSendQueue implements SendQueue {
         int size = Batch.OVERHEAD_BYTES;
         for (Queued next = queue.peek();
                 next != null
+                        && size < FRAME_BYTES
                         && messages.size() + notes.size() < config.maxFrameMessages
-                        && (messages.isEmpty() || size + next.frameBytes() <= config.maxFrameBytes);
+                        && ((messages.isEmpty() && notes.isEmpty())
+                                || size + next.frameBytes() <= config.maxFrameBytes);
                 next = queue.peek()) {
             size += next.frameBytes();
             if (next.message() != null) {
