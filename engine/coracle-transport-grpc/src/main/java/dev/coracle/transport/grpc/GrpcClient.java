@@ -155,6 +155,14 @@ public final class GrpcClient implements AutoCloseable {
         calls.completeBundlesInline(maxBytes);
     }
 
+    /**
+     * Returns whether a part of a response has arrived from the given address within the given time. On a slow link, a
+     * large response delays all others, so its bytes can be the only sign that the node is alive.
+     */
+    public boolean isReceiving(String address, Duration within) {
+        return calls.isReceiving(address, within.toNanos());
+    }
+
     private CompletableFuture<byte[]> send(
             long cluster, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
         return share == null

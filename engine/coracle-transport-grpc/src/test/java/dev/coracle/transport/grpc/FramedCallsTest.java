@@ -8,6 +8,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -438,6 +439,27 @@ class FramedCallsTest {
 
                 assertFails(patient, CallException.Kind.UNREACHABLE, "another protocol")
                         .matches(failure -> !failure.mayHaveArrived());
+            }
+        }
+    }
+
+    @Test
+    void aResponseThatIsStillArrivingIsASignOfLife() throws Exception {
+        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        opened.add(client);
+        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String address = "127.0.0.1:" + port.getLocalPort();
+            CompletableFuture<byte[]> reply = call(client, address, ECHO, bytes("x"), LONG);
+            try (Socket node = port.accept()) {
+                byte[] greeting = CallPart.CODEC.encode(List.of(CallPart.greeting(MAX_FRAME_BYTES)));
+                node.getOutputStream().write(FrameConnectionTest.conversation(new byte[0], greeting));
+                assertThat(client.isReceiving(address, LONG)).isFalse();
+
+                node.getOutputStream().write(FrameConnectionTest.conversation(new byte[0], new byte[100]), 0, 50);
+
+                Await.until("a sign of life", () -> client.isReceiving(address, LONG));
+                assertThat(client.isReceiving("127.0.0.1:1", LONG)).isFalse();
+                assertThat(reply).isNotDone();
             }
         }
     }

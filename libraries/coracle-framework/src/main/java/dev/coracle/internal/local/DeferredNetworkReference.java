@@ -71,6 +71,12 @@ public final class DeferredNetworkReference implements Caller {
     }
 
     @Override
+    public boolean isReceiving(String address, Duration within) {
+        Network bound = network;
+        return bound != null && bound.isReceiving(address, within);
+    }
+
+    @Override
     public void close() {
         Network bound = network;
         if (bound != null) {

@@ -5,6 +5,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -265,6 +266,10 @@ public final class MonitoredPeer {
         if (repliedSinceTick || isLocal()) {
             repliedSinceTick = false;
             lastReplyTick = ticks;
+            markAlive();
+        } else if (root.caller.isReceiving(address, Duration.ofNanos(TICK_NANOS))) {
+            // Pings wait behind a large response. Its bytes show that the process is alive, but not that any of its
+            // groups makes progress, so the peer may still be stalled.
             markAlive();
         } else if (++silentTicks >= 2 * PING_TICKS) {
             markDown();

@@ -54,6 +54,14 @@ public interface Caller extends AutoCloseable {
     default void completeInline(int maxBytes) {}
 
     /**
+     * Returns whether a part of a response has arrived from the given address within the given time. The default
+     * implementation is for networks that deliver only whole responses.
+     */
+    default boolean isReceiving(String address, Duration within) {
+        return false;
+    }
+
+    /**
      * Returns a client for the gRPC service of raftify, a Rust Raft framework, at the given address. Clusters that use
      * the raft-rs wire protocol need this service. Simulated networks do not support it.
      *

@@ -183,6 +183,11 @@ public final class GrpcNetworkFactory implements World.Networks {
         }
 
         @Override
+        public boolean isReceiving(String address, Duration within) {
+            return transport.client().isReceiving(address, within);
+        }
+
+        @Override
         public void close() {
             transport.close();
         }
@@ -211,6 +216,11 @@ public final class GrpcNetworkFactory implements World.Networks {
             return transport
                     .client()
                     .callInBundle(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public boolean isReceiving(String address, Duration within) {
+            return transport.client().isReceiving(address, within);
         }
 
         @Override
@@ -245,6 +255,11 @@ public final class GrpcNetworkFactory implements World.Networks {
         @Override
         public RaftServiceClient raftService(String address) {
             return client.raftService(address);
+        }
+
+        @Override
+        public boolean isReceiving(String address, Duration within) {
+            return client.isReceiving(address, within);
         }
 
         @Override

@@ -65,6 +65,7 @@ class RemoteRequestRouterTest {
     private final List<Sent> sent = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
     private final Set<String> silent = new HashSet<>();
+    private final Set<String> sendingBytes = new HashSet<>();
     private final Hosts hosts = new Hosts(newPeers());
     private final LeaderRequestRouter route = new RemoteRequestRouter(
             hosts.peers.sender,
@@ -159,6 +160,11 @@ class RemoteRequestRouterTest {
                             .encode());
                 }
                 return reply;
+            }
+
+            @Override
+            public boolean isReceiving(String address, Duration within) {
+                return sendingBytes.contains(address);
             }
 
             @Override
@@ -324,6 +330,38 @@ class RemoteRequestRouterTest {
 
         assertThat(addresses()).containsExactly("host1", "host2");
         assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void aQueryWaitsOnlyWhileBytesArriveFromItsOwnHost() {
+        silent.add("host1");
+        sendingBytes.addAll(List.of("host1", "host2"));
+        query();
+        run(50);
+        assertThat(addresses()).containsExactly("host1");
+        assertThat(hosts.peer(1).isDown()).isFalse();
+        assertThat(hosts.peer(1).isStalled()).isTrue();
+
+        sendingBytes.remove("host1");
+        leader = 2;
+        run(20);
+
+        assertThat(addresses()).containsExactly("host1", "host2");
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void arrivingBytesDoNotHideAGroupsNewLeader() {
+        silent.add("host1");
+        sendingBytes.add("host1");
+        query();
+        run(10);
+
+        leader = 2;
+        run(10);
+        query();
+
+        assertThat(addresses()).endsWith("host2");
     }
 
     @Test

@@ -67,6 +67,12 @@ public final class StoreRpcCaller implements Caller {
         return send(caller -> caller.callInBundle(clusterId, address, kind, request, timeout));
     }
 
+    @Override
+    public boolean isReceiving(String address, Duration within) {
+        Caller open = hosts;
+        return members.isReceiving(address, within) || (open != null && open.isReceiving(address, within));
+    }
+
     private CompletableFuture<byte[]> send(Function<Caller, CompletableFuture<byte[]>> call) {
         ClientClusterMembershipTracker binding = cluster;
         MemberList known = binding == null ? null : binding.members();

@@ -117,7 +117,12 @@ public final class OutgoingCalls {
 
     private long lastNumber;
     private boolean lastWasBundle;
-    private long receivedFrames;
+
+    /** The number of frames and parts of frames that have arrived. */
+    private long arrivals;
+
+    /** The time at which a part of a frame last arrived, or null if none has. */
+    private @Nullable Long partialFrameNanos;
 
     /**
      * Whether the last received frame contained several responses. If so, several callers are likely to submit their
@@ -178,7 +183,7 @@ public final class OutgoingCalls {
                 return null;
             }
             call = new OutgoingRequest(
-                    request, nowNanos + Math.min(timeoutNanos, Long.MAX_VALUE / 4), receivedFrames, onCallEnded);
+                    request, nowNanos + Math.min(timeoutNanos, Long.MAX_VALUE / 4), arrivals, onCallEnded);
             checkBy(call.deadlineNanos, nowNanos);
             (inBundle ? bundled : plain).add(call);
             alone = size.incrementAndGet() == 1 && !batched;
@@ -324,6 +329,17 @@ public final class OutgoingCalls {
 
     // ---- replies
 
+    /** Records that a part of a frame has arrived, which shows that the connection is alive. */
+    public synchronized void onPartialFrame() {
+        arrivals++;
+        partialFrameNanos = timers.nanoTime();
+    }
+
+    /** Returns whether a part of a frame has arrived within the given time. */
+    public synchronized boolean isReceiving(long withinNanos) {
+        return partialFrameNanos != null && timers.nanoTime() - partialFrameNanos <= withinNanos;
+    }
+
     /** Checks whether all the given responses are for requests that were sent in batches (bundles). */
     public synchronized boolean answersBundles(List<CallPart> replies) {
         long checked = 0;
@@ -350,7 +366,7 @@ public final class OutgoingCalls {
         @Nullable OutgoingRequest[] calls = new OutgoingRequest[replies.size()];
         List<@Nullable SentRequestBatch> answered = new ArrayList<>();
         synchronized (this) {
-            receivedFrames++;
+            arrivals++;
             batched = replies.size() > 1;
             SentRequestBatch frame = null;
             for (int i = 0; i < calls.length; i++) {
@@ -509,13 +525,13 @@ public final class OutgoingCalls {
 
         private void failOverdue() {
             List<OutgoingRequest> overdue = new ArrayList<>();
-            long frames;
+            long arrived;
             synchronized (OutgoingCalls.this) {
                 if (!equals(nextCheck)) {
                     return;
                 }
                 nextCheck = null;
-                frames = receivedFrames;
+                arrived = arrivals;
                 long nowNanos = timers.nanoTime();
                 boolean closing = timers.isClosing();
                 forEach(call -> {
@@ -527,7 +543,7 @@ public final class OutgoingCalls {
                 });
             }
             for (OutgoingRequest call : overdue) {
-                if (fail(call, Status.DEADLINE_EXCEEDED) && frames == call.framesBefore) {
+                if (fail(call, Status.DEADLINE_EXCEEDED) && arrived == call.arrivalsBefore) {
                     link.onSilence();
                 }
             }

@@ -30,10 +30,10 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
     final long deadlineNanos;
 
     /**
-     * The number of frames that the connection had received when the request was made. If the number is unchanged when
-     * the request times out, the connection may be dead.
+     * The number of frames and parts of frames that the connection had received when the request was made. If the
+     * number is unchanged when the request times out, the connection may be dead.
      */
-    final long framesBefore;
+    final long arrivalsBefore;
 
     /** An upper bound for the request's encoded size, whether it is sent alone or in a batch. */
     final int maxBytes;
@@ -65,10 +65,10 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
     private volatile int state;
 
     /** Creates a queued request. {@code onEnd} runs once, before the future completes. */
-    OutgoingRequest(CallRequest request, long deadlineNanos, long framesBefore, Consumer<OutgoingRequest> onEnd) {
+    OutgoingRequest(CallRequest request, long deadlineNanos, long arrivalsBefore, Consumer<OutgoingRequest> onEnd) {
         this.request = request;
         this.deadlineNanos = deadlineNanos;
-        this.framesBefore = framesBefore;
+        this.arrivalsBefore = arrivalsBefore;
         this.onEnd = onEnd;
         clusterId = request.clusterId();
         maxBytes = 2 * CallPart.OVERHEAD_BYTES

@@ -104,6 +104,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     private void connect() {
+        call.onPartialFrame(calls::onPartialFrame);
         call.request(1);
         call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
         call.start(this, new Metadata());
@@ -122,6 +123,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             retire();
         }
         return retired;
+    }
+
+    boolean isReceiving(long withinNanos) {
+        return greeted && calls.isReceiving(withinNanos);
     }
 
     /** Returns whether the stream has no further use, not even to delay its successor. */

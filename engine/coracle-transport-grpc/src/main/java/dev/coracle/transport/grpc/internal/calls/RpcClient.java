@@ -71,6 +71,11 @@ public final class RpcClient implements OutgoingCallStream.Owner {
         return Stream.of(smallStreams, largeStreams).flatMap(streams -> Stream.ofNullable(streams.get(address)));
     }
 
+    /** Returns whether a part of a response has arrived from the address within the given time. */
+    public boolean isReceiving(String address, long withinNanos) {
+        return streamsTo(address).anyMatch(stream -> stream.isReceiving(withinNanos));
+    }
+
     /** Sends all later requests through gRPC, as a member in raftify's dialect does. */
     public void useOnlyGrpc() {
         onlyGrpc = true;

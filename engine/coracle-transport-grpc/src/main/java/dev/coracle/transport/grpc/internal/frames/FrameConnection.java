@@ -113,6 +113,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         /** Called whenever bytes arrive, even if they do not complete a frame. */
         default void onBytes() {}
 
+        /** Called when bytes have arrived that leave a frame incomplete. */
+        default void onPartialFrame() {}
+
         /** Called when the connection can accept more outgoing frames again. */
         void onReady();
 
@@ -348,7 +351,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             if (done.isSuccess()) {
                 written(length);
             } else {
-                // Close the socket explicitly, because Netty keeps it open if a write failed only for lack of direct
+                // Close the socket explicitly, because Netty keeps it open if a write failed only for lack of
                 // memory. Otherwise the receiver would read the next queued write as the rest of this frame.
                 close();
                 var unused = channel.close();
@@ -366,13 +369,15 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        context.pipeline().addBefore(context.name(), null, new WriteThrottle());
         connected((ThreadSafeSocketChannel) context.channel());
     }
 
     private synchronized void connected(ThreadSafeSocketChannel newSocket) {
         socket = newSocket;
         encrypted = newSocket.pipeline().get(SslHandler.class) != null;
+        if (!encrypted) {
+            newSocket.useDirectReads();
+        }
         if (closed) {
             onEventLoop(newSocket, this::closeSocket);
         } else if (!beforeConnect.isEmpty()) {
@@ -390,6 +395,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
                 read(in);
                 // Deliver each complete frame before reading the next one, so that the receive buffer can be reused.
                 deliver();
+            }
+            if (headerBytes == HEADER_BYTES && closeReason == null) {
+                receiver.onPartialFrame();
             }
         } finally {
             in.release();

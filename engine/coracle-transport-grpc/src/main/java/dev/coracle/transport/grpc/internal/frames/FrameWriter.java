@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class FrameWriter extends OutputStream {
     private static final int PIECE_BYTES = ThreadSafeSocketChannel.MAX_WRITE_BYTES;
 
-    /** The size of the pieces that wait for the socket. A blocked connection has about two in direct memory. */
-    private static final int UNWRITTEN_PIECE_BYTES = 32 << 10;
-
     /** The reused buffer for frames that fit into one piece. */
     private byte[] buffer = {};
 
@@ -72,8 +69,8 @@ final class FrameWriter extends OutputStream {
         if (socket != null && unwritten.isEmpty()) {
             socket.write(source);
         }
-        for (int at = source.position(); at < source.limit(); at += UNWRITTEN_PIECE_BYTES) {
-            unwritten.add(Unpooled.copiedBuffer(bytes, at, Math.min(UNWRITTEN_PIECE_BYTES, source.limit() - at)));
+        for (int at = source.position(); at < source.limit(); at += PIECE_BYTES) {
+            unwritten.add(Unpooled.copiedBuffer(bytes, at, Math.min(PIECE_BYTES, source.limit() - at)));
         }
     }
 }

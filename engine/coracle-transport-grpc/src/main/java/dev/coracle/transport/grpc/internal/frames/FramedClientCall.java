@@ -20,6 +20,7 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
     private final FrameConnection connection;
     private @Nullable Listener<byte[]> listener;
     private volatile @Nullable Future<?> connecting;
+    private Runnable onPartialFrame = () -> {};
     private boolean answered;
     private boolean ended;
 
@@ -35,6 +36,16 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
         this.connect = connect;
         this.executor = executor;
         connection = FrameConnection.opening(this, preface, maxFrameBytes);
+    }
+
+    /** Sets an action that runs on the event loop whenever a part of a frame arrives. Call it before starting. */
+    public void onPartialFrame(Runnable action) {
+        onPartialFrame = action;
+    }
+
+    @Override
+    public void onPartialFrame() {
+        onPartialFrame.run();
     }
 
     @Override

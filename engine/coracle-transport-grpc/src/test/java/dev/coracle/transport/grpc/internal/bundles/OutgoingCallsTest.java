@@ -421,4 +421,18 @@ class OutgoingCallsTest {
                     .hasMessageContaining("a bundle must be alone in its frame");
         }
     }
+
+    @Test
+    void aPartOfAFrameShowsThatTheConnectionIsAlive() {
+        CompletableFuture<byte[]> behindALargeResponse = add(1, 1, 100 * MILLI_NANOS, false);
+        assertThat(calls.isReceiving(LONG_NANOS)).isFalse();
+
+        calls.onPartialFrame();
+        timers.pass(200 * MILLI_NANOS);
+
+        assertThat(behindALargeResponse).isCompletedExceptionally();
+        assertThat(retired).isFalse();
+        assertThat(calls.isReceiving(200 * MILLI_NANOS)).isTrue();
+        assertThat(calls.isReceiving(199 * MILLI_NANOS)).isFalse();
+    }
 }
