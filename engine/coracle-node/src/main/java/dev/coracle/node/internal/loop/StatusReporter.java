@@ -14,6 +14,7 @@ import dev.coracle.node.internal.snapshot.SnapshotSchedule;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.RawNode;
+import dev.coracle.raft.Status;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -70,8 +71,11 @@ final class StatusReporter {
                 .filter(Objects::nonNull)
                 .toList();
         long usableBytes = store.usableBytes();
+        Status raft = core.status();
+        // The core may have committed entries that the node has not taken yet.
+        long leaderCommit = Math.max(nodeState.leaderCommit(), raft.hardState().commit());
         return new NodeStatus(
-                core.status(),
+                raft,
                 log.firstIndex(),
                 log.lastIndex(),
                 schedule.newest(),
@@ -79,7 +83,7 @@ final class StatusReporter {
                 requests.openBytes(),
                 writes.count(),
                 store.syncs(),
-                nodeState.leaderCommit(),
+                leaderCommit,
                 proposals.size(),
                 writes.hasRoom() ? readiness.unreadyReason(schedule.newest().index()) : "its disk is too slow",
                 warnings,
