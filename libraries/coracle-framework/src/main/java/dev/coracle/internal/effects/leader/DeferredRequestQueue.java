@@ -85,7 +85,10 @@ final class DeferredRequestQueue {
             first = !running;
             running = true;
         }
-        if (first) {
+        if (first && isMet.getAsBoolean()) {
+            // The previous round has ended since the check above.
+            release(Optional.empty());
+        } else if (first) {
             runRound();
         }
     }
