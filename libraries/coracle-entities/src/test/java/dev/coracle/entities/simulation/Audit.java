@@ -238,6 +238,9 @@ final class Audit {
                         life,
                         mail);
             });
+            if (index >= life.firstOwnIndex) {
+                deliveries.onDecided(life, mail);
+            }
         }
         for (Run run : applied) {
             Past basis = past;

@@ -33,6 +33,10 @@ final class Deliveries {
     private final Set<Mail> retired = new HashSet<>();
 
     private final Map<Mail, Life> senders = new HashMap<>();
+
+    /** The mail that a later life has sent again from the same past, so that its first sending is in no lost past. */
+    private final Set<Mail> retraced = new HashSet<>();
+
     private final Set<Mail> reported = new HashSet<>();
     private final Map<String, EffectId> greatest = new HashMap<>();
     private final Set<String> stored = new HashSet<>();
@@ -54,6 +58,12 @@ final class Deliveries {
         if (life.isCopy() && mail.isBetweenTypes()) {
             reported.add(mail);
             reported.add(mail.reversed());
+        }
+    }
+
+    void onDecided(Life life, Mail mail) {
+        if (!life.equals(senders.get(mail))) {
+            retraced.add(mail);
         }
     }
 
@@ -93,6 +103,7 @@ final class Deliveries {
         Set<Mail> received = latest(recipient).received().collect(Collectors.toSet());
         Stream.of(
                         lost(sender, Past.Sent.class).map(Past.Sent::mail),
+                        retraced.stream(),
                         lost(recipient, Past.Received.class).map(Past.Received::mail),
                         latest(sender)
                                 .sent()
