@@ -12,6 +12,6 @@
   <description>Encoders and decoders for etcd's raftpb, raft-rs's eraftpb and raftify's service, without generated code.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
-    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

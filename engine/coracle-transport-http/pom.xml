@@ -18,7 +18,6 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
-    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty.version}</version></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty.version}</version></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version></dependency>

@@ -2,7 +2,6 @@
 @SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.codec {
     requires transitive dev.coracle.raft;
-    requires transitive com.google.protobuf;
     requires static transitive org.jspecify;
 
     exports dev.coracle.codec;

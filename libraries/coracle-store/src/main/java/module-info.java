@@ -1,6 +1,7 @@
 /** Distributed locks, leader elections, maps and counters, built on a replicated key-value store. */
 @SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
 module dev.coracle.store {
+    requires transitive com.google.protobuf;
     requires transitive dev.coracle;
     requires org.pcollections;
     requires org.slf4j;

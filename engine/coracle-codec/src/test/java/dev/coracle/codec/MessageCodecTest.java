@@ -5,7 +5,6 @@ import static dev.coracle.codec.Dialect.RAFT_RS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.codec.internal.MessageCodec;
@@ -386,9 +385,7 @@ class MessageCodecTest {
         }
 
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
-        CodedOutputStream out = CodedOutputStream.newInstance(stream);
-        codec.writeTo(value, out);
-        out.flush();
+        codec.measure(value).writeTo(stream);
         assertThat(stream.toByteArray()).isEqualTo(bytes);
     }
 

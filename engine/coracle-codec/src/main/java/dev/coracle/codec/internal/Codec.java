@@ -1,6 +1,5 @@
 package dev.coracle.codec.internal;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
@@ -60,18 +59,8 @@ public abstract class Codec<T> {
         return new Measured<>(this, value, lengths, Math.toIntExact(counter.size()));
     }
 
-    /**
-     * Writes a value to a stream, without a length prefix.
-     *
-     * @throws IllegalArgumentException if the value cannot be represented in this format
-     * @throws IOException if writing to the stream fails
-     */
-    public final void writeTo(T value, CodedOutputStream out) throws IOException {
-        measure(value).writeTo(out);
-    }
-
     /** Writes a value, given the measured lengths of its nested messages. */
-    final void write(T value, CodedOutputStream out, Measured.Lengths lengths) throws IOException {
+    final void write(T value, ProtobufOutput out, Measured.Lengths lengths) throws IOException {
         write(value, new ProtobufWriter(presence, out, lengths));
     }
 
@@ -106,7 +95,11 @@ public abstract class Codec<T> {
     public final byte[] encode(T value) {
         Measured<T> measured = measure(value);
         byte[] bytes = new byte[measured.size()];
-        write(measured, CodedOutputStream.newInstance(bytes));
+        try {
+            measured.writeTo(ProtobufOutput.of(bytes, bytes.length));
+        } catch (IOException e) {
+            throw Check.unreachable("the size was counted and there was room: " + e.getMessage());
+        }
         return bytes;
     }
 
@@ -136,14 +129,5 @@ public abstract class Codec<T> {
      */
     public final T decode(ByteBuffer source) throws CodecException {
         return read(ProtobufReader.of(source));
-    }
-
-    private static void write(Measured<?> value, CodedOutputStream out) {
-        try {
-            value.writeTo(out);
-            out.flush();
-        } catch (IOException e) {
-            throw Check.unreachable("the size was counted and there was room: " + e.getMessage());
-        }
     }
 }

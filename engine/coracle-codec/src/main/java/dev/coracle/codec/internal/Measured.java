@@ -1,7 +1,7 @@
 package dev.coracle.codec.internal;
 
-import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.Arrays;
 
 /**
@@ -11,6 +11,8 @@ import java.util.Arrays;
  * @param <T> the type of the value
  */
 public final class Measured<T> {
+    private static final int BUFFER_BYTES = 4096;
+
     private final Codec<T> codec;
     private final T value;
     private final Lengths lengths;
@@ -28,13 +30,16 @@ public final class Measured<T> {
         return size;
     }
 
-    /**
-     * Writes the value to a stream, without a length prefix.
-     *
-     * @throws IOException if writing to the stream fails
-     */
-    public void writeTo(CodedOutputStream out) throws IOException {
+    /** Appends the value to an output, without a length prefix. */
+    public void writeTo(ProtobufOutput out) throws IOException {
         codec.write(value, out, lengths);
+    }
+
+    /** Writes the value to a stream, without a length prefix. */
+    public void writeTo(OutputStream stream) throws IOException {
+        ProtobufOutput out = ProtobufOutput.of(stream, Math.min(size, BUFFER_BYTES));
+        writeTo(out);
+        out.flush();
     }
 
     /**

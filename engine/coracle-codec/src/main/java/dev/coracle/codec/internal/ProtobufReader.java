@@ -1,8 +1,5 @@
 package dev.coracle.codec.internal;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import com.google.protobuf.WireFormat;
 import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Check;
 import java.nio.ByteBuffer;
@@ -57,7 +54,8 @@ public final class ProtobufReader {
         limit = start + length;
     }
 
-    static ProtobufReader of(byte[] bytes, int offset, int length) {
+    /** Creates a reader for a range of an array. */
+    public static ProtobufReader of(byte[] bytes, int offset, int length) {
         return new ProtobufReader(bytes, offset, length, true);
     }
 
@@ -89,17 +87,17 @@ public final class ProtobufReader {
     /** Skips the current field, typically because it is unknown. */
     public void skip() throws CodecException {
         switch (wireType) {
-            case WireFormat.WIRETYPE_VARINT -> varint("unknown field");
-            case WireFormat.WIRETYPE_FIXED64 -> skip(Long.BYTES);
-            case WireFormat.WIRETYPE_FIXED32 -> skip(Integer.BYTES);
-            case WireFormat.WIRETYPE_LENGTH_DELIMITED -> skip(length("unknown field"));
+            case WireType.VARINT -> varint("unknown field");
+            case WireType.FIXED64 -> skip(Long.BYTES);
+            case WireType.FIXED32 -> skip(Integer.BYTES);
+            case WireType.LENGTH_DELIMITED -> skip(length("unknown field"));
             default -> throw malformed("unknown field", "wire type " + wireType + " is not 0, 1, 2 or 5");
         }
     }
 
     /** Reads the current field as an unsigned 64-bit integer, such as an ID. */
     public long uint64(String field) throws CodecException {
-        expect(WireFormat.WIRETYPE_VARINT, field);
+        expect(WireType.VARINT, field);
         return varint(field);
     }
 
@@ -169,11 +167,6 @@ public final class ProtobufReader {
         return ByteBuffer.wrap(array).slice(from, position - from);
     }
 
-    /** Reads the current field as an immutable {@code ByteString}. */
-    public ByteString byteString(String field) throws CodecException {
-        return UnsafeByteOperations.unsafeWrap(bytes(field));
-    }
-
     /** Reads the current field as a string, which must be valid UTF-8. */
     public String string(String field) throws CodecException {
         return utf8(bytes(field), field, position - start);
@@ -183,7 +176,7 @@ public final class ProtobufReader {
      * Reads one element, or a packed list of elements, of a repeated integer field, and adds them to {@code values}.
      */
     public void uint64s(List<Long> values, String field) throws CodecException {
-        if (wireType != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        if (wireType != WireType.LENGTH_DELIMITED) {
             values.add(uint64(field));
             return;
         }
@@ -196,7 +189,7 @@ public final class ProtobufReader {
 
     /** Reads the current field as a nested message, using the given codec. */
     public <T> T message(Codec<T> codec, String field) throws CodecException {
-        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
+        expect(WireType.LENGTH_DELIMITED, field);
         int outer = enter(field);
         T value = codec.read(this);
         Check.that(position == limit, "a codec left %d bytes unread", limit - position);
@@ -228,7 +221,7 @@ public final class ProtobufReader {
 
     /** Skips a length-delimited field, and returns the offset of its content. */
     private int pass(String field) throws CodecException {
-        expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
+        expect(WireType.LENGTH_DELIMITED, field);
         int length = length(field);
         position += length;
         return position - length;
@@ -252,11 +245,8 @@ public final class ProtobufReader {
         return (int) length;
     }
 
-    /**
-     * Reads a varint. This does not use protobuf's {@code CodedInputStream}, because that class accepts some malformed
-     * varints that are longer than ten bytes.
-     */
-    private long varint(String field) throws CodecException {
+    /** Reads a varint at the current position, without regard to fields. */
+    public long varint(String field) throws CodecException {
         return position < limit && array[position] >= 0 ? array[position++] : longVarint(field);
     }
 

@@ -1,10 +1,8 @@
 package dev.coracle.codec.internal;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
 import dev.coracle.raft.Bytes;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProtobufWriter {
     private final Presence presence;
-    private final @Nullable CodedOutputStream out;
+    private final @Nullable ProtobufOutput out;
     private final Measured.Lengths lengths;
     private long size;
 
@@ -28,7 +26,7 @@ public final class ProtobufWriter {
      * Creates a writer for {@code out}. If {@code out} is null, the writer only measures, and records the lengths of
      * nested messages.
      */
-    ProtobufWriter(Presence presence, @Nullable CodedOutputStream out, Measured.Lengths lengths) {
+    ProtobufWriter(Presence presence, @Nullable ProtobufOutput out, Measured.Lengths lengths) {
         this.presence = presence;
         this.out = out;
         this.lengths = lengths;
@@ -45,9 +43,10 @@ public final class ProtobufWriter {
             return;
         }
         if (out == null) {
-            size += CodedOutputStream.computeUInt64Size(number, value);
+            size += ProtobufOutput.tagSize(number) + ProtobufOutput.varintSize(value);
         } else {
-            out.writeUInt64(number, value);
+            out.tag(number, WireType.VARINT);
+            out.varint(value);
         }
     }
 
@@ -63,13 +62,15 @@ public final class ProtobufWriter {
 
     /** Writes a bytes field, unless the value is {@code null}. */
     public void bytes(int number, byte @Nullable [] value) throws IOException {
-        if (value == null || (value.length == 0 && presence == Presence.IMPLICIT)) {
-            return;
+        if (value != null) {
+            bytes(number, value, 0, value.length);
         }
-        if (out == null) {
-            size += CodedOutputStream.computeByteArraySize(number, value);
-        } else {
-            out.writeByteArray(number, value);
+    }
+
+    /** Writes a bytes field from a range of an array. */
+    public void bytes(int number, byte[] value, int offset, int length) throws IOException {
+        if (length > 0 || presence == Presence.EXPLICIT) {
+            element(number, value, offset, length);
         }
     }
 
@@ -80,15 +81,16 @@ public final class ProtobufWriter {
         }
     }
 
-    /** Writes a bytes field from a {@code ByteString}, without an intermediate copy. */
-    public void byteString(int number, ByteString value) throws IOException {
-        if (value.isEmpty() && presence == Presence.IMPLICIT) {
+    /** Writes a bytes field from a value that has {@code length} bytes, without an intermediate copy. */
+    public <T> void bytes(int number, T value, int length, ProtobufOutput.Copier<T> copier) throws IOException {
+        if (length == 0 && presence == Presence.IMPLICIT) {
             return;
         }
+        head(number, length);
         if (out == null) {
-            size += CodedOutputStream.computeBytesSize(number, value);
+            size += length;
         } else {
-            out.writeBytes(number, value);
+            out.write(value, length, copier);
         }
     }
 
@@ -118,14 +120,14 @@ public final class ProtobufWriter {
         } else if (!values.isEmpty()) {
             int length = 0;
             for (long value : values) {
-                length = Math.addExact(length, CodedOutputStream.computeUInt64SizeNoTag(value));
+                length = Math.addExact(length, ProtobufOutput.varintSize(value));
             }
             head(number, length);
             for (long value : values) {
                 if (out == null) {
-                    size += CodedOutputStream.computeUInt64SizeNoTag(value);
+                    size += ProtobufOutput.varintSize(value);
                 } else {
-                    out.writeUInt64NoTag(value);
+                    out.varint(value);
                 }
             }
         }
@@ -179,19 +181,24 @@ public final class ProtobufWriter {
     }
 
     private void element(int number, String value) throws IOException {
+        byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
+        element(number, utf8, 0, utf8.length);
+    }
+
+    private void element(int number, byte[] value, int offset, int length) throws IOException {
+        head(number, length);
         if (out == null) {
-            size += CodedOutputStream.computeStringSize(number, value);
+            size += length;
         } else {
-            out.writeString(number, value);
+            out.write(value, offset, length);
         }
     }
 
     private void head(int number, int length) throws IOException {
         if (out == null) {
-            size += CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(length);
+            size += ProtobufOutput.headSize(number, length);
         } else {
-            out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            out.writeUInt32NoTag(length);
+            out.head(number, length);
         }
     }
 }

@@ -1,11 +1,11 @@
 package dev.coracle.transport.http;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufOutputStream;
 import java.io.IOException;
 
 /** Encodes messages as the frames of one stream. Each connection needs a new encoder. */
@@ -29,14 +29,11 @@ abstract class FrameEncoder {
     /** Appends a value to the buffer, given its encoded size. */
     static <T> void write(Codec<T> codec, T value, int sizeBytes, ByteBuf out) {
         out.ensureWritable(sizeBytes);
-        CodedOutputStream coded = CodedOutputStream.newInstance(out.nioBuffer(out.writerIndex(), sizeBytes));
         try {
-            codec.writeTo(value, coded);
-            coded.flush();
+            codec.measure(value).writeTo(new ByteBufOutputStream(out));
         } catch (IOException e) {
             throw Check.unreachable("the size was counted and there was room: " + e.getMessage());
         }
-        out.writerIndex(out.writerIndex() + sizeBytes);
     }
 
     /** Checks whether a message is a stream keepalive rather than a leader's Raft heartbeat. */

@@ -1,13 +1,14 @@
 package dev.coracle.transport.http;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
+import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufOutput;
+import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -15,7 +16,7 @@ import java.util.Arrays;
  * split allows the data to be streamed from disk between the two parts.
  */
 record SnapshotMessage(byte[] before, byte[] after) {
-    private static final int SNAPSHOT_TAG = 9 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    private static final int SNAPSHOT_FIELD = 9;
     private static final int DATA_FIELD = 1;
 
     /** An upper bound on the size of a snapshot message without its data. */
@@ -40,25 +41,22 @@ record SnapshotMessage(byte[] before, byte[] after) {
             return new SnapshotMessage(new byte[0], encoded);
         }
         try {
-            CodedInputStream in = CodedInputStream.newInstance(encoded);
-            for (int tag = in.readTag(); tag != SNAPSHOT_TAG; tag = in.readTag()) {
-                in.skipField(tag);
+            ProtobufReader in = ProtobufReader.of(encoded, 0, encoded.length);
+            while (in.next() != SNAPSHOT_FIELD) {
+                in.skip();
             }
-            int fieldsBefore = in.getTotalBytesRead();
-            int snapshotBytes = in.readRawVarint32();
-            int metadataAt = in.getTotalBytesRead();
+            ByteBuffer metadata = in.view("Message.snapshot");
+            int metadataAt = metadata.arrayOffset();
+            int fieldAt = metadataAt - ProtobufOutput.headSize(SNAPSHOT_FIELD, metadata.remaining());
 
             ByteArrayOutputStream before = new ByteArrayOutputStream();
-            CodedOutputStream out = CodedOutputStream.newInstance(before);
-            out.write(encoded, 0, fieldsBefore);
-            int dataHeadBytes =
-                    CodedOutputStream.computeTagSize(DATA_FIELD) + CodedOutputStream.computeUInt32SizeNoTag(dataBytes);
-            out.writeUInt32NoTag(dataHeadBytes + dataBytes + snapshotBytes);
-            out.writeTag(DATA_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            out.writeUInt32NoTag(dataBytes);
+            ProtobufOutput out = ProtobufOutput.of(before, encoded.length);
+            out.write(encoded, 0, fieldAt);
+            out.head(SNAPSHOT_FIELD, ProtobufOutput.headSize(DATA_FIELD, dataBytes) + dataBytes + metadata.remaining());
+            out.head(DATA_FIELD, dataBytes);
             out.flush();
             return new SnapshotMessage(before.toByteArray(), Arrays.copyOfRange(encoded, metadataAt, encoded.length));
-        } catch (IOException e) {
+        } catch (CodecException | IOException e) {
             throw Check.unreachable("the codec wrote it: " + e.getMessage());
         }
     }

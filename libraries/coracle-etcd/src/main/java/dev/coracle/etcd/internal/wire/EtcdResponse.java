@@ -1,6 +1,5 @@
 package dev.coracle.etcd.internal.wire;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.internal.Measured;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -22,10 +21,7 @@ public interface EtcdResponse {
 
             @Override
             public void writeTo(OutputStream target) throws IOException {
-                CodedOutputStream out =
-                        CodedOutputStream.newInstance(target, Math.min(size(), CodedOutputStream.DEFAULT_BUFFER_SIZE));
-                fields.writeTo(out);
-                out.flush();
+                fields.writeTo(target);
             }
         };
     }

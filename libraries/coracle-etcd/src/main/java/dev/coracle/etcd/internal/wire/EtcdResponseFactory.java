@@ -8,6 +8,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.wire.ByteStringField;
 import dev.coracle.store.internal.wire.EtcdResultCodec;
 import java.util.List;
 import java.util.function.Function;
@@ -64,7 +65,7 @@ public final class EtcdResponseFactory {
             lease(lease.id(), lease.remaining().toSeconds()).writeTo(out);
             out.int64(4, lease.ttl().toSeconds());
             for (ByteString key : lease.keys()) {
-                out.byteString(5, key);
+                ByteStringField.write(out, 5, key);
             }
         };
     }
@@ -78,13 +79,13 @@ public final class EtcdResponseFactory {
     }
 
     public static ResponseBodyWriter locked(ByteString key) {
-        return out -> out.byteString(2, key);
+        return out -> ByteStringField.write(out, 2, key);
     }
 
     public static ResponseBodyWriter elected(EtcdRequestParsers.LeaderKey leader) {
         return out -> out.message(2, ResponseBodyWriter.CODEC, key -> {
-            key.byteString(1, leader.name());
-            key.byteString(2, leader.key());
+            ByteStringField.write(key, 1, leader.name());
+            ByteStringField.write(key, 2, leader.key());
             key.int64(3, leader.createRevision());
             key.int64(4, leader.lease());
         });

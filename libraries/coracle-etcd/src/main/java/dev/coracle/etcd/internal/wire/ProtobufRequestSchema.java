@@ -6,6 +6,7 @@ import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
+import dev.coracle.store.internal.wire.ByteStringField;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -99,7 +100,7 @@ final class ProtobufRequestSchema extends Codec<ProtobufRequestSchema.Values> {
             } else if (field.type == Type.NUMBER) {
                 values.numbers[number] = in.int64(field.name);
             } else if (field.type == Type.BYTES) {
-                values.bytes[number] = in.byteString(field.name);
+                values.bytes[number] = ByteStringField.read(in, field.name);
             } else {
                 values.numbers[number] |= readConstants(in, field.name);
             }

@@ -31,8 +31,8 @@ public final class EtcdOperationCodec {
     public static final Codec<Op.Get> GET = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Get get, ProtobufWriter out) throws IOException {
-            out.byteString(1, get.span().key());
-            out.byteString(2, get.span().end());
+            ByteStringField.write(out, 1, get.span().key());
+            ByteStringField.write(out, 2, get.span().end());
             out.int64(3, get.limit());
             out.int64(4, get.revision());
             out.uint64(5, get.descending() ? 2 : 0);
@@ -58,8 +58,8 @@ public final class EtcdOperationCodec {
             long[] bounds = new long[4];
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> key = in.byteString("RangeRequest.key");
-                    case 2 -> end = in.byteString("RangeRequest.range_end");
+                    case 1 -> key = ByteStringField.read(in, "RangeRequest.key");
+                    case 2 -> end = ByteStringField.read(in, "RangeRequest.range_end");
                     case 3 -> limit = in.int64("RangeRequest.limit");
                     case 4 -> revision = in.int64("RangeRequest.revision");
                     case 5 -> order = in.constant(Order.values(), "RangeRequest.sort_order");
@@ -86,8 +86,8 @@ public final class EtcdOperationCodec {
     public static final Codec<Op.Put> PUT = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Put put, ProtobufWriter out) throws IOException {
-            out.byteString(1, put.key());
-            out.byteString(2, put.value());
+            ByteStringField.write(out, 1, put.key());
+            ByteStringField.write(out, 2, put.value());
             out.int64(3, put.lease());
             out.bool(4, put.returnsPrevious());
             out.bool(5, put.keepValue());
@@ -106,8 +106,8 @@ public final class EtcdOperationCodec {
             boolean keepLease = false;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> key = in.byteString("PutRequest.key");
-                    case 2 -> value = in.byteString("PutRequest.value");
+                    case 1 -> key = ByteStringField.read(in, "PutRequest.key");
+                    case 2 -> value = ByteStringField.read(in, "PutRequest.value");
                     case 3 -> lease = in.int64("PutRequest.lease");
                     case 4 -> previous = in.bool("PutRequest.prev_kv");
                     case 5 -> keepValue = in.bool("PutRequest.ignore_value");
@@ -123,8 +123,8 @@ public final class EtcdOperationCodec {
     public static final Codec<Op.Delete> DELETE = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Delete delete, ProtobufWriter out) throws IOException {
-            out.byteString(1, delete.span().key());
-            out.byteString(2, delete.span().end());
+            ByteStringField.write(out, 1, delete.span().key());
+            ByteStringField.write(out, 2, delete.span().end());
             out.bool(3, delete.returnsPrevious());
         }
 
@@ -135,8 +135,8 @@ public final class EtcdOperationCodec {
             boolean previous = false;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> key = in.byteString("DeleteRangeRequest.key");
-                    case 2 -> end = in.byteString("DeleteRangeRequest.range_end");
+                    case 1 -> key = ByteStringField.read(in, "DeleteRangeRequest.key");
+                    case 2 -> end = ByteStringField.read(in, "DeleteRangeRequest.range_end");
                     case 3 -> previous = in.bool("DeleteRangeRequest.prev_kv");
                     default -> in.skip();
                 }
@@ -148,7 +148,7 @@ public final class EtcdOperationCodec {
     private static final Codec<Op.Add> ADD = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Add add, ProtobufWriter out) throws IOException {
-            out.byteString(1, add.key());
+            ByteStringField.write(out, 1, add.key());
             out.int64(2, add.delta());
         }
 
@@ -158,7 +158,7 @@ public final class EtcdOperationCodec {
             long delta = 0;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> key = in.byteString("AddRequest.key");
+                    case 1 -> key = ByteStringField.read(in, "AddRequest.key");
                     case 2 -> delta = in.int64("AddRequest.delta");
                     default -> in.skip();
                 }
@@ -179,13 +179,13 @@ public final class EtcdOperationCodec {
             int operand = FIRST_OPERAND + Wire.numberOf(condition.target());
             out.uint64(1, Wire.numberOf(condition.relation()));
             out.uint64(2, Wire.numberOf(condition.target()));
-            out.byteString(3, condition.span().key());
+            ByteStringField.write(out, 3, condition.span().key());
             if (condition.target() == Compare.Target.VALUE) {
-                out.byteString(operand, condition.value());
+                ByteStringField.write(out, operand, condition.value());
             } else {
                 out.int64(operand, condition.number());
             }
-            out.byteString(64, condition.span().end());
+            ByteStringField.write(out, 64, condition.span().end());
         }
 
         @Override
@@ -201,10 +201,10 @@ public final class EtcdOperationCodec {
                 switch (number) {
                     case 1 -> relation = in.constant(Compare.Relation.values(), "Compare.result");
                     case 2 -> target = in.constant(Compare.Target.values(), "Compare.target");
-                    case 3 -> key = in.byteString("Compare.key");
+                    case 3 -> key = ByteStringField.read(in, "Compare.key");
                     case 4, 5, 6, 8 -> operand = in.int64("Compare.target_union");
-                    case 7 -> value = in.byteString("Compare.value");
-                    case 64 -> end = in.byteString("Compare.range_end");
+                    case 7 -> value = ByteStringField.read(in, "Compare.value");
+                    case 64 -> end = ByteStringField.read(in, "Compare.range_end");
                     default -> in.skip();
                 }
                 operandField = number >= FIRST_OPERAND && number <= 8 ? number : operandField;

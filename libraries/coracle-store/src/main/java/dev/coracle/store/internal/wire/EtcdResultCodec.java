@@ -21,11 +21,11 @@ public final class EtcdResultCodec {
     public static final Codec<KeyValue> ENTRY = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(KeyValue entry, ProtobufWriter out) throws IOException {
-            out.byteString(1, entry.key());
+            ByteStringField.write(out, 1, entry.key());
             out.int64(2, entry.createRevision());
             out.int64(3, entry.modRevision());
             out.int64(4, entry.version());
-            out.byteString(5, entry.value());
+            ByteStringField.write(out, 5, entry.value());
             out.int64(6, entry.lease());
         }
 
@@ -39,11 +39,11 @@ public final class EtcdResultCodec {
             long lease = 0;
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
-                    case 1 -> key = in.byteString("KeyValue.key");
+                    case 1 -> key = ByteStringField.read(in, "KeyValue.key");
                     case 2 -> created = in.int64("KeyValue.create_revision");
                     case 3 -> modified = in.int64("KeyValue.mod_revision");
                     case 4 -> version = in.int64("KeyValue.version");
-                    case 5 -> value = in.byteString("KeyValue.value");
+                    case 5 -> value = ByteStringField.read(in, "KeyValue.value");
                     case 6 -> lease = in.int64("KeyValue.lease");
                     default -> in.skip();
                 }

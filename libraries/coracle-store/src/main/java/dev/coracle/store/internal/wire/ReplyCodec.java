@@ -1,9 +1,9 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.coracle.Codec;
+import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
@@ -47,9 +47,9 @@ final class ReplyCodec implements Codec<StoreResponse> {
      * measure and write six nested messages.
      */
     private static byte[] encodePut(long clusterId, long revision) {
-        int header = 1 + CodedOutputStream.computeUInt64SizeNoTag(revision);
+        int header = 1 + ProtobufOutput.varintSize(revision);
         int txn = 2 * header + 10;
-        ByteBuffer out = ByteBuffer.allocate(5 + CodedOutputStream.computeUInt64SizeNoTag(clusterId) + txn);
+        ByteBuffer out = ByteBuffer.allocate(5 + ProtobufOutput.varintSize(clusterId) + txn);
         number(out, StoreMessageEnvelope.KIND, RAN);
         number(out, StoreMessageEnvelope.NUMBERS, clusterId);
         head(out, StoreMessageEnvelope.RESULT, txn);

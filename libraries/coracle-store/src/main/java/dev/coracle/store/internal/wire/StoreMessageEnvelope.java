@@ -105,7 +105,7 @@ final class StoreMessageEnvelope {
             out.uint64(KIND, message.kind);
             out.uint64s(NUMBERS, message.numbers);
             for (ByteString value : message.bytes) {
-                out.byteString(BYTES, value);
+                ByteStringField.write(out, BYTES, value);
             }
             if (message.txn != null) {
                 out.message(TXN, EtcdOperationCodec.TXN, message.txn);
@@ -125,7 +125,7 @@ final class StoreMessageEnvelope {
                 switch (number) {
                     case KIND -> message.kind = in.uint64("kind");
                     case NUMBERS -> in.uint64s(message.numbers, "numbers");
-                    case BYTES -> message.bytes.add(in.byteString("bytes"));
+                    case BYTES -> message.bytes.add(ByteStringField.read(in, "bytes"));
                     case TXN -> message.txn = in.message(EtcdOperationCodec.TXN, "txn");
                     case RESULT -> message.result = in.message(EtcdResultCodec.TXN, "result");
                     case 6 -> message.events.add(in.message(EtcdResultCodec.EVENT, "events"));

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.frames;
 
-import com.google.protobuf.CodedOutputStream;
+import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -37,14 +37,14 @@ final class FrameWriter extends OutputStream {
         if (whole && size > buffer.length) {
             buffer = new byte[Math.min(PIECE_BYTES, 2 * size)];
         }
-        CodedOutputStream out = whole
-                ? CodedOutputStream.newInstance(buffer, 0, size)
-                : CodedOutputStream.newInstance(this, PIECE_BYTES);
-        out.writeRawByte(kind);
-        out.writeFixed32NoTag(Integer.reverseBytes(payload.size()));
+        ProtobufOutput out = whole ? ProtobufOutput.of(buffer, size) : ProtobufOutput.of(this, PIECE_BYTES);
+        out.write(kind);
+        for (int shift = 24; shift >= 0; shift -= 8) {
+            out.write((byte) (payload.size() >>> shift));
+        }
         payload.writeTo(out);
         out.flush();
-        if (out.getTotalBytesWritten() != size) {
+        if (out.writtenBytes() != size) {
             throw new IllegalStateException("a payload differs from its declared size");
         }
         if (whole) {

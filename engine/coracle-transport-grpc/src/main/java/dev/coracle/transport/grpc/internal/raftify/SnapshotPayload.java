@@ -1,8 +1,7 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
 import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
@@ -38,38 +37,27 @@ final class SnapshotPayload implements LazilySerializedPayload {
         byte[] whole = codec.messages().encode(message);
         // The snapshot is the last field of the encoded message. Truncate the encoding before that field, to get only
         // the other fields.
-        int snapshotSize = CodedOutputStream.computeTagSize(SNAPSHOT_FIELD)
-                + CodedOutputStream.computeUInt32SizeNoTag(metadata.length)
-                + metadata.length;
+        int snapshotSize = ProtobufOutput.headSize(SNAPSHOT_FIELD, metadata.length) + metadata.length;
         leadingFields = Arrays.copyOf(whole, whole.length - snapshotSize);
     }
 
     @Override
     public int size() {
         int snapshotSize = snapshotSize();
-        return leadingFields.length
-                + CodedOutputStream.computeTagSize(SNAPSHOT_FIELD)
-                + CodedOutputStream.computeUInt32SizeNoTag(snapshotSize)
-                + snapshotSize;
+        return leadingFields.length + ProtobufOutput.headSize(SNAPSHOT_FIELD, snapshotSize) + snapshotSize;
     }
 
     private int snapshotSize() {
-        int data = dataSize == 0
-                ? 0
-                : CodedOutputStream.computeTagSize(DATA_FIELD)
-                        + CodedOutputStream.computeUInt32SizeNoTag(dataSize)
-                        + dataSize;
+        int data = dataSize == 0 ? 0 : ProtobufOutput.headSize(DATA_FIELD, dataSize) + dataSize;
         return data + metadata.length;
     }
 
     @Override
-    public void writeTo(CodedOutputStream out) throws IOException {
-        out.writeRawBytes(leadingFields);
-        out.writeTag(SNAPSHOT_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-        out.writeUInt32NoTag(snapshotSize());
+    public void writeTo(ProtobufOutput out) throws IOException {
+        out.write(leadingFields);
+        out.head(SNAPSHOT_FIELD, snapshotSize());
         if (dataSize > 0) {
-            out.writeTag(DATA_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            out.writeUInt32NoTag(dataSize);
+            out.head(DATA_FIELD, dataSize);
             try {
                 copyData(out);
             } catch (IOException e) {
@@ -77,7 +65,7 @@ final class SnapshotPayload implements LazilySerializedPayload {
                 throw e;
             }
         }
-        out.writeRawBytes(metadata);
+        out.write(metadata);
     }
 
     /** The error that occurred while copying the data, which gRPC does not report; null if there was none. */
@@ -86,7 +74,7 @@ final class SnapshotPayload implements LazilySerializedPayload {
         return failure;
     }
 
-    private void copyData(CodedOutputStream out) throws IOException {
+    private void copyData(ProtobufOutput out) throws IOException {
         InputStream data = source.data();
         byte[] block = new byte[BLOCK_BYTES];
         int left = dataSize;
@@ -96,7 +84,7 @@ final class SnapshotPayload implements LazilySerializedPayload {
                 throw new IOException(
                         "the snapshot declares " + dataSize + " bytes of data, but has " + left + " fewer");
             }
-            out.writeRawBytes(block, 0, count);
+            out.write(block, 0, count);
             left -= count;
         }
         if (data.read() >= 0) {

@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.wire;
 
-import com.google.protobuf.CodedInputStream;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
@@ -102,12 +101,16 @@ public record CallPart(
 
     /** Returns the number of a frame's first part, given the first bytes of the frame. */
     public static long firstNumberIn(byte[] head) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(head);
-        // The part's tag and length, and the number's tag.
-        for (int i = 0; i < 3; i++) {
-            in.readRawVarint32();
+        ProtobufReader in = ProtobufReader.of(head, 0, head.length);
+        try {
+            // The part's tag and length, and the number's tag.
+            for (int i = 0; i < 3; i++) {
+                in.varint("CallParts.part");
+            }
+            return in.varint("CallPart.number");
+        } catch (CodecException e) {
+            throw new IOException(e.getMessage(), e);
         }
-        return in.readUInt64();
     }
 
     /**

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.wire;
 
-import com.google.protobuf.CodedOutputStream;
+import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.raft.Check;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import io.grpc.Drainable;
@@ -116,9 +116,9 @@ public final class GrpcMethods {
             Check.that(rest == null && !drained, "a payload is written only once");
             drained = true;
             int size = payload.size();
-            // A small buffer is enough, because CodedOutputStream writes larger fields, such as an entry's data,
+            // A small buffer is enough, because ProtobufOutput writes larger fields, such as an entry's data,
             // directly to the target.
-            CodedOutputStream out = CodedOutputStream.newInstance(target, Math.max(1, Math.min(size, BUFFER_BYTES)));
+            ProtobufOutput out = ProtobufOutput.of(target, Math.min(size, BUFFER_BYTES));
             payload.writeTo(out);
             out.flush();
             return size;

@@ -1,8 +1,8 @@
 package dev.coracle.transport.grpc.internal.wire;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Measured;
+import dev.coracle.codec.internal.ProtobufOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -14,13 +14,13 @@ public interface LazilySerializedPayload {
     int size();
 
     /** Writes exactly {@link #size} bytes. */
-    void writeTo(CodedOutputStream out) throws IOException;
+    void writeTo(ProtobufOutput out) throws IOException;
 
     /** Returns this payload's bytes. The caller must not modify the array. */
     default byte[] toByteArray() {
         byte[] bytes = new byte[size()];
         try {
-            writeTo(CodedOutputStream.newInstance(bytes));
+            writeTo(ProtobufOutput.of(bytes, bytes.length));
             return bytes;
         } catch (IOException e) {
             throw new UncheckedIOException("a payload differs from its declared size", e);
@@ -51,7 +51,7 @@ public interface LazilySerializedPayload {
             }
 
             @Override
-            public void writeTo(CodedOutputStream out) throws IOException {
+            public void writeTo(ProtobufOutput out) throws IOException {
                 measured.writeTo(out);
             }
 
@@ -71,8 +71,8 @@ public interface LazilySerializedPayload {
             }
 
             @Override
-            public void writeTo(CodedOutputStream out) throws IOException {
-                out.writeRawBytes(bytes);
+            public void writeTo(ProtobufOutput out) throws IOException {
+                out.write(bytes);
             }
 
             @Override

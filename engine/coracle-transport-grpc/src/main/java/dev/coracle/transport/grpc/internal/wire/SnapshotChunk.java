@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.wire;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
@@ -25,7 +24,7 @@ public record SnapshotChunk(ByteBuffer data, boolean end, long checksum, long po
     public static final Codec<SnapshotChunk> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(SnapshotChunk chunk, ProtobufWriter out) throws IOException {
-            out.byteString(1, UnsafeByteOperations.unsafeWrap(chunk.data));
+            out.bytes(1, chunk.data.array(), chunk.data.arrayOffset() + chunk.data.position(), chunk.data.remaining());
             out.bool(2, chunk.end);
             out.uint64(3, chunk.checksum);
             out.uint64(4, chunk.position);

@@ -3,8 +3,8 @@ package dev.coracle.transport.grpc.internal.raftify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.coracle.codec.Dialect;
+import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.codec.internal.RaftRsCodec;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
@@ -281,9 +281,9 @@ class RaftServiceTest {
             LazilySerializedPayload payload = new SnapshotPayload(
                     RaftRsCodec.INSTANCE, message, snapshots.open(0, TransportContract.METADATA.id()));
             byte[] bytes = new byte[payload.size()];
-            CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+            ProtobufOutput out = ProtobufOutput.of(bytes, bytes.length);
             payload.writeTo(out);
-            out.checkNoSpaceLeft();
+            assertThat(out.writtenBytes()).isEqualTo(bytes.length);
             assertThat(bytes)
                     .isEqualTo(RaftRsCodec.INSTANCE
                             .messages()
