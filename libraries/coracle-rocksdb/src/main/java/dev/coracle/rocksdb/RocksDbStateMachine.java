@@ -11,11 +11,19 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -26,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A state machine that keeps its state in RocksDB. A subclass implements {@code apply} and its queries with
- * {@link #get}, {@link #put}, {@link #delete}, {@link #write} and {@link #scan}. To emit events, send messages or
+ * {@link #get}, {@link #put}, {@link #delete}, {@link #write} and {@link #scan}. A command that may be refused after
+ * its first change uses a {@link #transaction}, and a slow query uses {@link #readView}. To emit events, send messages or
  * schedule timers, a subclass also implements {@link ActiveStateMachine}.
  *
  * <p>The data access methods throw an {@link IllegalStateException} while the state machine is closed, and a
@@ -34,9 +43,7 @@ import org.slf4j.LoggerFactory;
  * take over. After a disk failure in a write or a command, the state may be missing a change, so every call fails until
  * the state machine is reopened.
  *
- * <p>All state machines of a process share one memory budget outside the heap; see {@link RocksDbResources}. Only the
- * default column family is supported, so use key prefixes to separate different kinds of data. Checkpoints and digests
- * fail if the database has more column families.
+ * <p>All state machines of a process share one memory budget outside the heap; see {@link RocksDbResources}.
  *
  * <p>On a full disk, checkpoints fail, and commands are applied until the write buffers are full. A write then waits
  * for free space, and stops the member after 30 seconds.
@@ -54,9 +61,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private @Nullable StateMachineDatabase open;
     private @Nullable StorageException loadFailure;
 
+    private boolean inTransaction;
+
     /**
-     * The thread that is applying a command, or null. The field need not be volatile, because it is only compared with
-     * the current thread, and a thread always sees its own writes.
+     * The thread that is applying a command, or null. The field need not be volatile: a thread always sees its own
+     * writes, and the monitor publishes the field together with the command's first change.
      */
     private @Nullable Thread applying;
 
@@ -84,6 +93,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
+    /** Serializes a column family other than the default. The iterator is positioned at its first row. */
+    private interface FamilyWriter {
+        void write(String family, RocksIterator rows, DataOutputStream out) throws IOException;
+    }
+
     /** Creates a state machine whose database is not open yet. The Raft member opens the database when it starts. */
     protected RocksDbStateMachine() {
         // Load RocksDB's native library now rather than in open(). Loading can take seconds, and the member would
@@ -96,8 +110,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Customizes the RocksDB options. Called each time before the database is opened. All files must stay in the
-     * database's directory.
+     * Customizes the RocksDB options. Called each time before the database is opened. They apply to all column
+     * families. All files must stay in the database's directory.
      *
      * <p>All members must read the same data, regardless of their clocks and of when they flush or compact. Some
      * options are therefore restricted:
@@ -116,6 +130,17 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      */
     protected void configure(Options options) {}
 
+    /**
+     * Returns the names of the column families besides {@code "default"}, which the methods without a family use. Called
+     * each time before the database is opened. Using any other name causes an {@link IllegalArgumentException}.
+     *
+     * <p>A database that has an undeclared family does not open. A family is created at its first write, so the
+     * application can roll back to a version without the family until then.
+     */
+    protected List<String> columnFamilies() {
+        return List.of();
+    }
+
     /** {@inheritDoc} A subclass that overrides this method must call {@code super.open} first. */
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
@@ -127,7 +152,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             throw loadFailure;
         }
         try {
-            open = StateMachineDatabase.open(directory, this::configure);
+            open = StateMachineDatabase.open(directory, columnFamilies(), this::configure);
         } catch (RocksDBException e) {
             throw new IOException(explain(directory, e), e);
         }
@@ -177,11 +202,18 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /** Returns the value of a key, or null if the key does not exist. */
-    protected final synchronized byte @Nullable [] get(byte[] key) {
+    protected final byte @Nullable [] get(byte[] key) {
+        return get(ColumnFamilies.DEFAULT, key);
+    }
+
+    /** Returns the value of a key in a column family, or null if the key does not exist. */
+    protected final synchronized byte @Nullable [] get(String family, byte[] key) {
+        StateMachineDatabase database = opened();
+        ColumnFamilyHandle handle = database.families.find(family);
         try {
-            return db().get(key);
+            return handle == null ? null : database.db.get(handle, key);
         } catch (RocksDBException e) {
-            throw failed(e);
+            throw failed(database.directory, e);
         }
     }
 
@@ -190,14 +222,25 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         change((db, options) -> db.put(options, key, value), (long) key.length + value.length);
     }
 
+    /** Sets the value of a key in a column family. */
+    protected final void put(String family, byte[] key, byte[] value) {
+        change((db, options) -> db.put(findOrCreate(family), options, key, value), (long) key.length + value.length);
+    }
+
     /** Deletes a key, if it exists. */
     protected final void delete(byte[] key) {
         change((db, options) -> db.delete(options, key), key.length);
     }
 
+    /** Deletes a key from a column family, if it exists. */
+    protected final void delete(String family, byte[] key) {
+        change((db, options) -> db.delete(findOrCreate(family), options, key), key.length);
+    }
+
     /**
      * Writes several changes atomically. The batch also offers further operations, such as {@code deleteRange}. A
-     * {@code singleDelete} is written as an ordinary deletion.
+     * {@code singleDelete} is written as an ordinary deletion. For other column families than the default, use a
+     * {@link #transaction}.
      *
      * @throws IllegalArgumentException if a range ends before it starts, or if the database's options do not allow a
      *     change, such as a merge without a merge operator. Nothing is written in that case, and every member gets the
@@ -208,24 +251,99 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             changes.addTo(batch);
             change((db, options) -> db.write(options, batch), batch.getDataSize());
         } catch (RocksDBException e) {
-            throw failed(e);
+            throw failed(opened().directory, e);
         }
+    }
+
+    /**
+     * Runs a function in a transaction, and returns its result. The transaction's changes are written atomically when
+     * the function returns, and are discarded if it throws, for example a {@code CommandRefusedException}.
+     *
+     * <p>The function must use the transaction's methods. The state machine's own {@code get} and {@code scan} do not see
+     * the pending changes. Its {@code put}, {@code delete}, {@code write} and {@code transaction} throw an
+     * {@link IllegalStateException}, because their changes could not be discarded.
+     *
+     * @throws IllegalArgumentException if the database's options do not allow a change, as in {@link #write}
+     * @throws IllegalStateException if the database has a custom comparator in native code
+     */
+    protected final synchronized <T extends @Nullable Object> T transaction(Function<RocksDbTransaction, T> body) {
+        requireNoTransaction();
+        RocksDbTransaction transaction = new RocksDbTransaction(this, opened());
+        T result;
+        inTransaction = true;
+        try {
+            result = body.apply(transaction);
+        } finally {
+            inTransaction = false;
+            transaction.end();
+        }
+        write(transaction::addTo);
+        return result;
     }
 
     /**
      * Passes key-value pairs to the visitor in ascending key order, starting at or after the key {@code first}. The
      * scan stops when the visitor returns false.
      */
-    protected final synchronized void scan(byte[] first, BiPredicate<byte[], byte[]> visitor) {
-        try (RocksIterator rows = opened().newScan()) {
+    protected final void scan(byte[] first, BiPredicate<byte[], byte[]> visitor) {
+        scan(ColumnFamilies.DEFAULT, first, visitor);
+    }
+
+    /** Scans a column family in the same way as {@link #scan(byte[], BiPredicate)} scans the default one. */
+    protected final synchronized void scan(String family, byte[] first, BiPredicate<byte[], byte[]> visitor) {
+        StateMachineDatabase database = opened();
+        ColumnFamilyHandle handle = database.families.find(family);
+        if (handle == null) {
+            return;
+        }
+        try (RocksIterator rows = database.newScan(handle)) {
             rows.seek(first);
             while (rows.isValid() && visitor.test(rows.key(), rows.value())) {
                 rows.next();
             }
             rows.status();
         } catch (RocksDBException e) {
-            throw failed(e);
+            throw failed(database.directory, e);
         }
+    }
+
+    /**
+     * Opens a view of the current state, runs a function on it in the executor, and closes the view. Call this method in
+     * the query of {@code Raft.readAsync} or in {@code queryAsync}, and return the future. The function then reads a state
+     * with the query's consistency, and does not delay commands. Cancelling the future closes the view, which ends a scan.
+     *
+     * @see #openView
+     */
+    protected final <T extends @Nullable Object> CompletableFuture<T> readView(
+            Executor executor, Function<RocksDbReader, T> query) {
+        RocksDbView view = openView();
+        try {
+            CompletableFuture<T> result = CompletableFuture.supplyAsync(() -> query.apply(view), executor);
+            var unused = result.whenComplete((value, failure) -> view.close());
+            return result;
+        } catch (RuntimeException rejected) {
+            view.close();
+            throw rejected;
+        }
+    }
+
+    /**
+     * Opens a view of the current state, which any thread may read and which the caller must close. Call this method in
+     * a query, so that the view has the query's consistency and lies between two commands.
+     *
+     * <p>A view that stays open for ten minutes causes a logged warning. If 10,000 views are open, this method logs the
+     * warning too, and closes the oldest view that is not being scanned.
+     */
+    protected final synchronized RocksDbView openView() {
+        StateMachineDatabase database = opened();
+        Thread applier = applying;
+        if (applier != null && !applier.equals(Thread.currentThread())) {
+            throw new IllegalStateException(
+                    "another thread is applying a command; open a view only in a query, such as that of Raft.readAsync");
+        }
+        RocksDbView view = new RocksDbView(database, e -> failed(database.directory, e));
+        database.views.add(view, System.nanoTime());
+        return view;
     }
 
     /**
@@ -241,28 +359,44 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Captures the database's current contents as a view that later writes do not affect. Use this method to implement
-     * {@link #digest} or {@link #snapshot}. The view is closed at the latest when the state machine closes.
+     * Captures the default column family's current contents, which later writes do not affect. Use this method to
+     * implement {@link #digest} or {@link #snapshot}. The pinned state is closed at the latest when the state machine
+     * closes. Writing it fails if another family has rows, because they would be missing.
      *
-     * @param writer serializes the captured keys and values; it is called later, when the view is written to a stream
+     * @param writer serializes the captured keys and values; it is called later, when the state is written to a stream
      */
-    protected final synchronized PinnedState pin(RowWriter writer) {
-        Pin pin = new Pin(opened(), writer);
+    protected final PinnedState pin(RowWriter writer) {
+        return pin(writer, (family, rows, out) -> {
+            throw new IOException("pin would omit the rows of the column family " + family + "; use openView instead");
+        });
+    }
+
+    private synchronized PinnedState pin(RowWriter writer, FamilyWriter others) {
+        Pin pin = new Pin(opened(), writer, others);
         pins.add(pin);
         return pin;
     }
 
-    /** Returns a point-in-time view of all keys and values in key order, from which the state's digest is computed. */
+    /**
+     * Captures all keys and values in key order, from which the state's digest is computed. The default column family
+     * comes first, and the others follow in the order of their names, unless they are empty.
+     */
     @Override
     public Optional<PinnedState> digest() {
-        return Optional.of(pin((rows, out) -> {
-            for (; rows.isValid(); rows.next()) {
-                for (byte[] bytes : new byte[][] {rows.key(), rows.value()}) {
-                    out.writeInt(bytes.length);
-                    out.write(bytes);
-                }
-            }
+        return Optional.of(pin(RocksDbStateMachine::writeRows, (family, rows, out) -> {
+            out.writeInt(-1); // No key has this length.
+            out.writeUTF(family);
+            writeRows(rows, out);
         }));
+    }
+
+    private static void writeRows(RocksIterator rows, DataOutputStream out) throws IOException {
+        for (; rows.isValid(); rows.next()) {
+            for (byte[] bytes : new byte[][] {rows.key(), rows.value()}) {
+                out.writeInt(bytes.length);
+                out.write(bytes);
+            }
+        }
     }
 
     @Override
@@ -273,6 +407,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     @Override
     public synchronized void checkpoint(Path target) throws IOException {
         StateMachineDatabase database = opened();
+        database.views.reportForgotten(System.nanoTime());
         try {
             database.checkpoint(target);
         } catch (RocksDBException e) {
@@ -309,11 +444,30 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
+    private void requireNoTransaction() {
+        if (inTransaction) {
+            throw new IllegalStateException("a transaction is running; make all changes through its methods");
+        }
+    }
+
+    /** Returns a column family's handle. Creating the family waits for free disk space, like any write. */
+    final synchronized ColumnFamilyHandle familyForWriting(String family) throws RocksDBException {
+        if (opened().families.find(family) == null) {
+            change((db, options) -> findOrCreate(family), 0);
+        }
+        return findOrCreate(family);
+    }
+
+    private ColumnFamilyHandle findOrCreate(String family) throws RocksDBException {
+        return opened().families.findOrCreate(db(), family);
+    }
+
     /**
      * Writes a change to the database, retrying for a limited time if the disk is full. A retry is safe, because a
      * write that fails for lack of space changes nothing.
      */
     private synchronized void change(StateMachineDatabase.Change change, long bytes) {
+        requireNoTransaction();
         for (int seconds = 0; ; seconds++) {
             StateMachineDatabase database = opened();
             try {
@@ -321,7 +475,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                 return;
             } catch (RocksDBException e) {
                 if (RocksDbErrorClassifier.isMisuse(e) && database.takesWrites()) {
-                    throw failed(e);
+                    throw failed(database.directory, e);
                 }
                 if (!RocksDbErrorClassifier.isDiskFull(e) || seconds == FULL_DISK_SECONDS) {
                     throw broke(database.directory, e);
@@ -344,10 +498,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /**
      * Returns an unchecked exception for a failed RocksDB call that modified nothing. The database remains usable,
-     * unless the call was made while applying a command.
+     * unless the call was made while applying a command. Views call this method, so it must not take the monitor.
      */
-    private RuntimeException failed(RocksDBException e) {
-        Path directory = opened().directory;
+    private RuntimeException failed(Path directory, RocksDBException e) {
         if (RocksDbErrorClassifier.isMisuse(e)) {
             return new IllegalArgumentException(explain(directory, e), e);
         }
@@ -388,18 +541,22 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * A point-in-time view of the database's contents. It is backed by a RocksDB iterator, which does not see later
-     * writes.
+     * A point-in-time view of the database's contents. It is backed by one RocksDB iterator for each column family,
+     * which does not see later writes.
      */
     private final class Pin implements PinnedState {
         private final StateMachineDatabase database;
         private final RowWriter writer;
+        private final FamilyWriter otherWriter;
         private final RocksIterator rows;
+        private final Map<String, RocksIterator> others = new TreeMap<>();
 
-        Pin(StateMachineDatabase database, RowWriter writer) {
+        Pin(StateMachineDatabase database, RowWriter writer, FamilyWriter otherWriter) {
             this.database = database;
             this.writer = writer;
-            this.rows = database.newFullScan();
+            this.otherWriter = otherWriter;
+            database.families.handles.forEach((name, family) -> others.put(name, database.newFullScan(family)));
+            rows = Objects.requireNonNull(others.remove(ColumnFamilies.DEFAULT));
         }
 
         @Override
@@ -408,11 +565,19 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                 throw new IOException("the pinned state of " + database.directory + " was closed");
             }
             try {
-                database.requireOneFamily();
+                database.families.requireAllKnown();
                 DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
                 rows.seekToFirst();
                 writer.write(rows, data);
                 rows.status();
+                for (Map.Entry<String, RocksIterator> other : others.entrySet()) {
+                    RocksIterator family = other.getValue();
+                    family.seekToFirst();
+                    if (family.isValid()) {
+                        otherWriter.write(other.getKey(), family, data);
+                    }
+                    family.status();
+                }
                 data.flush();
             } catch (RocksDBException e) {
                 throw new IOException(explain(database.directory, e), e);
@@ -422,6 +587,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         @Override
         public synchronized void close() {
             rows.close();
+            others.values().forEach(RocksIterator::close);
             pins.remove(this);
         }
     }

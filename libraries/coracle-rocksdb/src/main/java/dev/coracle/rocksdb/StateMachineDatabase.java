@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
@@ -48,10 +50,12 @@ final class StateMachineDatabase {
     final Path directory;
     final StateMachineDatabaseOptions options;
     final RocksDB db;
+    final ColumnFamilies families;
+    final OpenViews views;
     private final SharedRocksDbMemory memory;
-    private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
-    private final ReadOptions scanning = new ReadOptions();
-    private final ReadOptions uncached = new ReadOptions().setFillCache(false);
+    private final WriteOptions unlogged;
+    private final ReadOptions scanning;
+    private final ReadOptions uncached;
 
     /**
      * The lock that is held during each write. Another state machine's thread may try to flush this database to free
@@ -71,19 +75,27 @@ final class StateMachineDatabase {
         void applyTo(RocksDB db, WriteOptions options) throws RocksDBException;
     }
 
+    private interface Statistic {
+        long of(ColumnFamilyHandle family) throws RocksDBException;
+    }
+
     private StateMachineDatabase(
-            Path directory, StateMachineDatabaseOptions options, RocksDB db, SharedRocksDbMemory memory) {
+            Path directory, StateMachineDatabaseOptions options, List<String> declared, SharedRocksDbMemory memory)
+            throws IOException, RocksDBException {
         this.directory = directory;
         this.options = options;
-        this.db = db;
         this.memory = memory;
-        // With the plain table format and a prefix extractor, RocksDB supports only seeks within one prefix, so
-        // restrict the scan accordingly.
-        scanning.setPrefixSameAsStart(!options.hasBlockBasedTables());
+        families = new ColumnFamilies(directory, options, declared);
+        db = families.openDatabase();
+        views = new OpenViews(directory);
+        unlogged = new WriteOptions().setDisableWAL(true);
+        scanning = options.newReadOptions();
+        uncached = new ReadOptions().setFillCache(false);
     }
 
     /** Opens a database, or creates it in an empty directory. */
-    static StateMachineDatabase open(Path directory, Consumer<Options> configure) throws IOException, RocksDBException {
+    static StateMachineDatabase open(Path directory, List<String> families, Consumer<Options> configure)
+            throws IOException, RocksDBException {
         Env.getDefault()
                 .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.HIGH)
                 .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.LOW);
@@ -94,7 +106,7 @@ final class StateMachineDatabase {
             configure.accept(
                     options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
             options.makeSafe();
-            opened = new StateMachineDatabase(directory, options, RocksDB.open(options, directory.toString()), memory);
+            opened = new StateMachineDatabase(directory, options, families, memory);
             SharedRocksDbMemory.add(opened);
             return opened;
         } finally {
@@ -105,16 +117,16 @@ final class StateMachineDatabase {
         }
     }
 
-    RocksIterator newScan() {
-        return db.newIterator(scanning);
+    RocksIterator newScan(ColumnFamilyHandle family) {
+        return db.newIterator(family, scanning);
     }
 
     /**
-     * Returns an iterator for scanning the whole database. Its reads are not added to the block cache, so that the scan
+     * Returns an iterator for scanning a whole family. Its reads are not added to the block cache, so that the scan
      * does not evict other blocks.
      */
-    RocksIterator newFullScan() {
-        return db.newIterator(uncached);
+    RocksIterator newFullScan(ColumnFamilyHandle family) {
+        return db.newIterator(family, uncached);
     }
 
     void write(Change change, long bytes) throws RocksDBException {
@@ -145,33 +157,43 @@ final class StateMachineDatabase {
     }
 
     /**
-     * Returns the size of this database's active write buffer, as counted against the shared memory budget. Returns 0
+     * Returns the size of this database's active write buffers, as counted against the shared memory budget. Returns 0
      * if the application has configured its own write buffer manager. This method is thread-safe.
      */
     @SuppressWarnings("ReferenceEquality") // Compares write buffer managers by identity on purpose.
     long sharedBufferBytes() {
-        // RocksDB allocates the write buffer in blocks, and its size property omits the unused part of the last block.
+        if (options.writeBufferManager() != memory.buffers) {
+            return 0;
+        }
+        // RocksDB allocates a write buffer in blocks, and its size property omits the unused part of the last block.
         // Add one block to cover that part.
-        return options.writeBufferManager() != memory.buffers || property("rocksdb.num-entries-active-mem-table") == 0
+        return sum(family -> db.getLongProperty(family, "rocksdb.num-entries-active-mem-table") == 0
                 ? 0
-                : property("rocksdb.cur-size-active-mem-table") + SharedRocksDbMemory.BLOCK_BYTES;
+                : db.getLongProperty(family, "rocksdb.cur-size-active-mem-table") + SharedRocksDbMemory.BLOCK_BYTES);
     }
 
+    /** Returns the sum of a numeric property over all families. Thread-safe. */
     long property(String name) {
-        try {
-            return db.getLongProperty(name);
-        } catch (RocksDBException e) {
-            throw new IllegalStateException("RocksDB lacks the property " + name, e);
-        }
+        return sum(family -> db.getLongProperty(family, name));
     }
 
     /** Returns how often RocksDB has slowed or stopped writes since the database was opened. Thread-safe. */
     long stalls() {
-        try {
-            Map<String, String> counts = db.getMapProperty("rocksdb.cf-write-stall-stats");
+        return sum(family -> {
+            Map<String, String> counts = db.getMapProperty(family, "rocksdb.cf-write-stall-stats");
             return Long.parseLong(counts.get("total-delays")) + Long.parseLong(counts.get("total-stops"));
+        });
+    }
+
+    private long sum(Statistic statistic) {
+        try {
+            long sum = 0;
+            for (ColumnFamilyHandle family : families.handles.values()) {
+                sum += statistic.of(family);
+            }
+            return sum;
         } catch (RocksDBException e) {
-            throw new IllegalStateException("RocksDB does not count write stalls", e);
+            throw new IllegalStateException("RocksDB lacks a property", e);
         }
     }
 
@@ -195,9 +217,10 @@ final class StateMachineDatabase {
         }
     }
 
+    /** Flushes all families. Writes skip the write-ahead log, so a checkpoint has only the flushed rows. */
     private void flush(boolean wait) throws IOException, RocksDBException {
         // Check the free space first, because a failed flush would make the database read-only.
-        long needed = 2 * db.getLongProperty("rocksdb.cur-size-all-mem-tables") + 4 * MIB;
+        long needed = 2 * property("rocksdb.cur-size-all-mem-tables") + 4 * MIB;
         long usable = directory.toFile().getUsableSpace();
         if (usable < needed) {
             throw new IOException("the disk of " + directory + " is full: " + usable
@@ -207,7 +230,7 @@ final class StateMachineDatabase {
         // compactions have finished.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
-            db.flush(immediately);
+            db.flush(immediately, List.copyOf(families.handles.values()));
         }
     }
 
@@ -222,7 +245,7 @@ final class StateMachineDatabase {
         flush(true);
         db.disableFileDeletions();
         try {
-            requireOneFamily();
+            families.requireAllKnown();
             linkFiles(db.getLiveFiles(false), Files.createDirectories(target));
         } finally {
             db.enableFileDeletions();
@@ -261,16 +284,8 @@ final class StateMachineDatabase {
         }
     }
 
-    /** Fails if the database has more than the default column family. Thread-safe. */
-    void requireOneFamily() throws IOException, RocksDBException {
-        int families = RocksDB.listColumnFamilies(options, directory.toString()).size();
-        if (families > 1) {
-            throw new IOException("the database in " + directory + " has " + families + " column families, but a"
-                    + " RocksDbStateMachine supports only the default one. Use prefixes of keys instead");
-        }
-    }
-
     void close() {
+        views.closeAll();
         SharedRocksDbMemory.remove(this);
         db.close();
         unlogged.close();

@@ -3,7 +3,9 @@ package dev.coracle.rocksdb;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractComparator;
@@ -17,6 +19,7 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.MergeOperator;
 import org.rocksdb.NativeComparatorWrapper;
 import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.SkipListMemTableConfig;
 
 /**
@@ -128,19 +131,25 @@ final class StateMachineDatabaseOptions extends Options {
         return merges;
     }
 
-    /**
-     * Returns true if {@code key} is known to sort after {@code other}. With a comparator that is implemented in native
-     * code, the result is always false, because Java cannot call that comparator.
-     */
-    boolean isKnownToFollow(byte[] key, byte[] other) {
-        if (comparator == null) {
-            return (reversed ? Arrays.compareUnsigned(other, key) : Arrays.compareUnsigned(key, other)) > 0;
+    /** Returns new options for reads, which the caller must close. */
+    ReadOptions newReadOptions() {
+        // With the plain table format and a prefix extractor, RocksDB supports only seeks within one prefix, so
+        // restrict scans accordingly.
+        return new ReadOptions().setPrefixSameAsStart(!hasBlockBasedTables());
+    }
+
+    /** Returns the order of the keys, or nothing if the comparator is native code, which Java cannot call. */
+    Optional<Comparator<byte[]>> keyOrder() {
+        AbstractComparator custom = comparator;
+        if (custom == null) {
+            Comparator<byte[]> bytewise = Arrays::compareUnsigned;
+            return Optional.of(reversed ? bytewise.reversed() : bytewise);
         }
-        if (comparator instanceof NativeComparatorWrapper) {
-            return false;
+        if (custom instanceof NativeComparatorWrapper) {
+            return Optional.empty();
         }
-        boolean direct = comparator.usingDirectBuffers();
-        return comparator.compare(buffer(key, direct), buffer(other, direct)) > 0;
+        boolean direct = custom.usingDirectBuffers();
+        return Optional.of((key, other) -> custom.compare(buffer(key, direct), buffer(other, direct)));
     }
 
     private static ByteBuffer buffer(byte[] key, boolean direct) {

@@ -21,15 +21,19 @@ final class ValidatingWriteBatch extends WriteBatch {
 
     @Override
     public void deleteRange(byte[] first, byte[] end) throws RocksDBException {
+        requireDeletable(options, first, end);
+        super.deleteRange(first, end);
+    }
+
+    static void requireDeletable(StateMachineDatabaseOptions options, byte[] first, byte[] end) {
         if (!options.hasBlockBasedTables()) {
             throw new IllegalArgumentException("deleteRange needs block-based tables, but configure has chosen "
                     + options.tableFactoryName() + ". Delete the keys one by one");
         }
-        if (options.isKnownToFollow(first, end)) {
+        if (options.keyOrder().filter(order -> order.compare(first, end) > 0).isPresent()) {
             throw new IllegalArgumentException("deleteRange: the end key " + quote(end)
                     + " must not come before the start key " + quote(first) + ". Refuse such a command");
         }
-        super.deleteRange(first, end);
     }
 
     @Override

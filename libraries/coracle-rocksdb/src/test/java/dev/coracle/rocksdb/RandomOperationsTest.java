@@ -5,6 +5,7 @@ import static dev.coracle.rocksdb.Table.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.CommandRefusedException;
 import dev.coracle.StateMachine.PinnedState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -66,7 +67,7 @@ class RandomOperationsTest {
 
     private record Checkpoint(Path directory, TreeMap<String, String> rows) {}
 
-    private record Pinned(PinnedState state, TreeMap<String, String> rows) {}
+    private record Pinned(PinnedState state, RocksDbView view, TreeMap<String, String> rows) {}
 
     static LongStream seeds() {
         Long only = Long.getLong("coracle.seed");
@@ -97,7 +98,7 @@ class RandomOperationsTest {
                 operate();
             }
         }
-        pins.add(new Pinned(table.digest().orElseThrow(), model));
+        pins.add(new Pinned(table.digest().orElseThrow(), table.openView(), model));
         checkPins();
     }
 
@@ -176,7 +177,8 @@ class RandomOperationsTest {
 
     private void operate() {
         String key = key();
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(10)) {
+            case 8, 9 -> transact();
             case 0, 1, 2 -> {
                 String value = value();
                 table.put(key, value);
@@ -203,6 +205,61 @@ class RandomOperationsTest {
                 }
             }
         }
+    }
+
+    private void transact() {
+        TreeMap<String, String> changed = new TreeMap<>(model);
+        boolean refuses = random.nextInt(4) == 0;
+        try {
+            table.inTransaction(transaction -> {
+                for (int left = random.nextInt(12); left > 0; left--) {
+                    operate(transaction, changed);
+                }
+                if (refuses) {
+                    throw new CommandRefusedException("no");
+                }
+            });
+            model = changed;
+        } catch (CommandRefusedException e) {
+            assertThat(refuses).isTrue();
+        }
+    }
+
+    private void operate(RocksDbTransaction transaction, TreeMap<String, String> changed) {
+        String key = key();
+        switch (random.nextInt(7)) {
+            case 0, 1, 2 -> {
+                String value = value();
+                transaction.put(bytes(key), bytes(value));
+                changed.put(key, value);
+            }
+            case 3 -> {
+                transaction.delete(bytes(key));
+                changed.remove(key);
+            }
+            case 4 -> {
+                String end = key + key();
+                try {
+                    changed.subMap(key, end).clear();
+                } catch (IllegalArgumentException reversed) {
+                    assertThatThrownBy(() -> transaction.deleteRange(bytes(key), bytes(end)))
+                            .isInstanceOf(IllegalArgumentException.class);
+                    return;
+                }
+                transaction.deleteRange(bytes(key), bytes(end));
+            }
+            default -> checkReads(transaction, changed);
+        }
+    }
+
+    private void checkReads(RocksDbReader reader, TreeMap<String, String> expected) {
+        String key = key();
+        byte[] value = reader.get(bytes(key));
+        assertThat(value == null ? null : text(value)).isEqualTo(expected.get(key));
+        int most = 1 + random.nextInt(20);
+        List<Map.Entry<String, String>> rows = new ArrayList<>();
+        reader.scan(bytes(key), (each, its) -> rows.add(Map.entry(text(each), text(its))) && rows.size() < most);
+        assertRows(rows, expected.tailMap(key).entrySet().stream().limit(most).toList());
     }
 
     private void writeBatch() {
@@ -264,7 +321,7 @@ class RandomOperationsTest {
                 }
             }
             case 4 -> checkPins();
-            default -> pins.add(new Pinned(table.digest().orElseThrow(), new TreeMap<>(model)));
+            default -> pins.add(new Pinned(table.digest().orElseThrow(), table.openView(), new TreeMap<>(model)));
         }
     }
 
@@ -299,6 +356,9 @@ class RandomOperationsTest {
                 rows.add(Map.entry(text(in.readNBytes(in.readInt())), text(in.readNBytes(in.readInt()))));
             }
             assertRows(rows, List.copyOf(pin.rows.entrySet()));
+            try (RocksDbView view = pin.view) {
+                checkReads(view, pin.rows);
+            }
         }
         pins.clear();
     }

@@ -109,12 +109,11 @@ class RocksDbStateMachineTest {
     }
 
     @Test
-    void furtherColumnFamiliesAreRefused() throws Exception {
+    void aFamilyThatWasCreatedDirectlyIsRefused() throws Exception {
         words.db().createColumnFamily(new ColumnFamilyDescriptor(bytes("more"))).close();
 
-        assertThatThrownBy(() -> words.checkpoint(root.resolve("checkpoint")))
-                .hasMessageContaining("has 2 column families");
-        assertThatThrownBy(() -> written(words.digest().orElseThrow())).hasMessageContaining("has 2 column families");
+        assertThatThrownBy(() -> words.checkpoint(root.resolve("checkpoint"))).hasMessageContaining("families [more]");
+        assertThatThrownBy(() -> written(words.digest().orElseThrow())).hasMessageContaining("families [more]");
     }
 
     @Test

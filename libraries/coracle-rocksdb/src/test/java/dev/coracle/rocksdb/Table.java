@@ -12,9 +12,16 @@ import org.rocksdb.Options;
 /** Texts under texts, with given options. A command is the code that it runs. */
 final class Table extends RocksDbStateMachine<Runnable, Boolean> {
     private final Consumer<Options> settings;
+    private final List<String> families;
 
-    Table(Consumer<Options> settings) {
+    Table(Consumer<Options> settings, String... families) {
         this.settings = settings;
+        this.families = List.of(families);
+    }
+
+    @Override
+    protected List<String> columnFamilies() {
+        return families;
     }
 
     @Override
@@ -42,6 +49,26 @@ final class Table extends RocksDbStateMachine<Runnable, Boolean> {
         List<Map.Entry<String, String>> rows = new ArrayList<>();
         scan(bytes(first), (key, value) -> rows.add(Map.entry(text(key), text(value))) && rows.size() < most);
         return rows;
+    }
+
+    static List<String> rows(RocksDbReader reader, String family) {
+        List<String> rows = new ArrayList<>();
+        reader.scan(family, new byte[0], (key, value) -> rows.add(text(key) + "=" + text(value)));
+        return rows;
+    }
+
+    List<String> rows(String family) {
+        try (RocksDbView view = openView()) {
+            return rows(view, family);
+        }
+    }
+
+    /** Runs a transaction without a result. */
+    void inTransaction(Consumer<RocksDbTransaction> body) {
+        transaction(transaction -> {
+            body.accept(transaction);
+            return true;
+        });
     }
 
     static byte[] bytes(String text) {
