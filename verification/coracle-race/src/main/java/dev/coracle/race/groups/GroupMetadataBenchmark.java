@@ -82,7 +82,7 @@ final class GroupMetadataBenchmark {
         long beginNanos = System.nanoTime();
         for (int i = 0; i < CYCLES; i++) {
             GroupMetadata metadata = create();
-            apply(new GroupCatalogueCommand.Delete(metadata.name(), metadata.id(), true, false, 0));
+            apply(new GroupCatalogueCommand.Delete(metadata.name(), metadata.id(), true, false, 0, 0));
             apply(new GroupCatalogueCommand.Dropped(metadata.hosts().stream()
                     .map(host -> new GroupCatalogueCommand.Dropped.Stop(metadata.name(), metadata.id(), host, 3))
                     .toList()));

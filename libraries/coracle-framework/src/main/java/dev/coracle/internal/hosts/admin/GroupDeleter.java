@@ -172,8 +172,10 @@ public final class GroupDeleter {
             if (inDoubt) {
                 drain.reportDoubt();
             }
-            var delete =
-                    new GroupCatalogueCommand.Delete(name, id, first.created(), inDoubt, inDoubt ? 0 : drain.epoch());
+            long clusterIdSum =
+                    !inDoubt && isAtLevel11.getAsBoolean() ? GroupCatalogueCommand.Delete.clusterIdSum(state, name) : 0;
+            var delete = new GroupCatalogueCommand.Delete(
+                    name, id, first.created(), inDoubt, inDoubt ? 0 : drain.epoch(), clusterIdSum);
             return delete.isCancelledIn(state) ? null : delete;
         }
 

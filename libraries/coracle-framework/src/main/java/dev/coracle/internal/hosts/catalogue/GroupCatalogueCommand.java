@@ -271,26 +271,35 @@ public sealed interface GroupCatalogueCommand {
      * @param inDoubt whether the group may have applied messages that are still pending at their senders
      * @param epoch the catalogue's {@linkplain DeletedGroupRecords#epoch epoch} before the group was closed, or 0 if in
      *     doubt
+     * @param clusterIdSum the sum of the closed groups' cluster IDs, or 0 if in doubt or below level 11
      */
-    record Delete(String name, long id, boolean created, boolean inDoubt, long epoch) implements GroupCatalogueCommand {
+    record Delete(String name, long id, boolean created, boolean inDoubt, long epoch, long clusterIdSum)
+            implements GroupCatalogueCommand {
         private static final int TAG = 8;
         private static final int IN_DOUBT_TAG = 12;
         private static final int EPOCH_TAG = 13;
 
         /** Returns whether the command must have no effect, because the group may have accepted messages again. */
         public boolean isCancelledIn(GroupCatalogueState state) {
-            return !inDoubt && epoch != state.deletions().epoch();
+            return !inDoubt
+                    && (epoch != state.deletions().epoch()
+                            || (clusterIdSum != 0 && clusterIdSum != clusterIdSum(state, name)));
+        }
+
+        /** Returns the sum of the cluster IDs of a group or a set of shards, which a restore or recovery changes. */
+        public static long clusterIdSum(GroupCatalogueState state, String name) {
+            return state.all(name).stream().mapToLong(GroupMetadata::clusterId).sum();
         }
 
         private int tag() {
-            return inDoubt ? IN_DOUBT_TAG : epoch == 0 ? TAG : EPOCH_TAG;
+            return inDoubt ? IN_DOUBT_TAG : epoch == 0 && clusterIdSum == 0 ? TAG : EPOCH_TAG;
         }
 
         @Override
         public void write(ByteWriter out) {
             out.int8(tag()).text(name).int64(id).bool(created);
             if (tag() == EPOCH_TAG) {
-                out.int64(epoch);
+                out.int64(epoch).int64(clusterIdSum);
             }
         }
 
@@ -300,7 +309,8 @@ public sealed interface GroupCatalogueCommand {
                     in.int64("id"),
                     in.bool("created"),
                     tag == IN_DOUBT_TAG,
-                    tag == EPOCH_TAG ? in.int64("epoch") : 0);
+                    tag == EPOCH_TAG ? in.int64("epoch") : 0,
+                    tag == EPOCH_TAG ? in.int64("cluster IDs") : 0);
         }
     }
 

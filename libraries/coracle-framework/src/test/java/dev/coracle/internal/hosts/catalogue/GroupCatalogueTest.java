@@ -186,7 +186,7 @@ class GroupCatalogueTest {
                 new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
         List<GroupCatalogueCommand> commands = List.of(
                 create("t", key),
-                new GroupCatalogueCommand.Delete("carts", 2, false, false, 0),
+                new GroupCatalogueCommand.Delete("carts", 2, false, false, 0, 0),
                 dropped("carts/0", 2, 1, 3),
                 new GroupCatalogueCommand.Reserve(key + 3, 1),
                 new GroupCatalogueCommand.Found(
@@ -213,7 +213,7 @@ class GroupCatalogueTest {
         catalogue.apply(create("t", 1));
         GroupCatalogueCommand delete =
                 GroupCatalogueCommand.CODEC.decode(HexFormat.of().parseHex("0c0000000174000000000000000101"));
-        assertEquals(new GroupCatalogueCommand.Delete("t", 1, true, true, 0), delete);
+        assertEquals(new GroupCatalogueCommand.Delete("t", 1, true, true, 0, 0), delete);
         assertEquals(
                 11,
                 CompatibilityVersion.needed(delete, GroupCatalogueCommand.CODEC, 0, 0)
@@ -242,12 +242,14 @@ class GroupCatalogueTest {
         for (long epoch = 0; epoch < 2; epoch++) {
             assertEquals(
                     GroupCatalogue.OUTDATED,
-                    catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, epoch)));
+                    catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, epoch, 0)));
         }
+        long clusterId = catalogue.state().group("t").clusterId();
         catalogue.apply(ofLevel11(
-                "0d00000001740000000000000001010000000000000002",
-                new GroupCatalogueCommand.Delete("t", 1, true, false, 2)));
-        catalogue.apply(new GroupCatalogueCommand.Delete("u", 2, true, true, 0));
+                "0d00000001740000000000000001010000000000000002"
+                        + HexFormat.of().toHexDigits(clusterId),
+                new GroupCatalogueCommand.Delete("t", 1, true, false, 2, clusterId)));
+        catalogue.apply(new GroupCatalogueCommand.Delete("u", 2, true, true, 0, 0));
         catalogue.apply(dropped("t", 1, 1, 1));
         catalogue.apply(dropped("u", 2, 1, 1));
 
@@ -256,6 +258,22 @@ class GroupCatalogueTest {
         assertEquals(snapshot, HexFormat.of().formatHex(catalogue.state().encode()));
         assertEquals(
                 catalogue.state(), GroupCatalogueState.decode(HexFormat.of().parseHex(snapshot)));
+    }
+
+    @Test
+    void aDeleteHasNoEffectOnAGroupThatWasRestoredSince() {
+        voters(1L);
+        catalogue.apply(create("t", 1));
+        var delete = new GroupCatalogueCommand.Delete(
+                "t", 1, true, false, 0, GroupCatalogueCommand.Delete.clusterIdSum(catalogue.state(), "t"));
+        catalogue.apply(new GroupCatalogueCommand.Reserve(2, 1));
+        var plan = new GroupRestorePlan(
+                "t", catalogue.state().group("t").clusterId(), 77, 2L << 32 | 1, new RestoreSourceReplica(2, 0), 0);
+        assertEquals(
+                GroupCatalogue.ACCEPTED, catalogue.apply(new GroupCatalogueCommand.Found(List.of(), List.of(plan), 0)));
+
+        assertEquals(GroupCatalogue.OUTDATED, catalogue.apply(delete));
+        assertEquals(77, catalogue.state().group("t").clusterId());
     }
 
     private static GroupCatalogueCommand ofLevel11(String hex, GroupCatalogueCommand command) {
@@ -270,7 +288,7 @@ class GroupCatalogueTest {
     @Test
     void lateCopiesBringNoDeletedGroupBack() {
         List<GroupCatalogueCommand> commands = live();
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true, false, 0));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true, false, 0, 0));
         Stream.of(1L, 2L).forEach(host -> catalogue.apply(dropped("t", 4, host, 3)));
         Stream.of(1L, 2L, 3L, 4L).forEach(host -> {
             catalogue.apply(dropped("carts/0", 2, host, 3));
@@ -290,7 +308,7 @@ class GroupCatalogueTest {
         voters(1L);
         catalogue.apply(create("t", 1));
         voters(1L, 2L, 3L);
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, 0));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false, 0, 0));
         catalogue.apply(dropped("t", 1, 2, 1));
         catalogue.apply(dropped("t", 1, 3, 0));
         assertEquals(
