@@ -305,7 +305,13 @@ public final class HostClient implements AutoCloseable {
     private <C, R extends @Nullable Object> RaftClient<C, R> clientOf(
             GroupRouteCache.Group group, GroupType<C, R, ?> type) {
         return new RaftClient<>(
-                type.settings(), group.requests(), group.gate(), nonces, calls::checkAdministrator, group::members);
+                type.settings(),
+                group.requests(),
+                group.gate(),
+                nonces,
+                calls::checkAdministrator,
+                group::members,
+                calls::attributes);
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.command.LeaderProposer;
 import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.future.RequestPromise;
@@ -19,6 +20,7 @@ import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.status.SafeStopEvaluator;
@@ -32,6 +34,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -62,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Callbacks of futures never run on the member's Raft threads; see {@link RaftBuilder#callbackExecutor}. Waiting for
  * a returned future, or polling it, does not depend on any callback having run.
  *
- * <p>{@link StateMachine#apply} may wait for the futures of {@link #statusAsync}, {@link #reports}, {@link #canStop}
- * and {@link #stepDown}. It may also wait for {@link #stopped}, but only with a timeout. All other requests may need
+ * <p>{@link StateMachine#apply} may wait for the futures of {@link #statusAsync}, {@link #reports}, {@link #canStop},
+ * {@link #attributes} and {@link #stepDown}. It may also wait for {@link #stopped}, but only with a timeout. All other requests may need
  * the thread that runs {@code apply}. Blocking that thread on such a request, or on a stage that depends on one, throws
  * {@link IllegalStateException}.
  *
@@ -142,6 +145,39 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public CompletableFuture<Applied<R>> proposeWithIndex(C command) {
         return request(engine -> engine.commands().proposeWithIndex(command, timeout()));
+    }
+
+    /**
+     * Opens a proposer with which this member, as the leader of the given term, replicates decisions that it makes from
+     * its own state. Read that state only after the returned future has completed. It then includes all commands of
+     * earlier leaders and of earlier such proposers, except those that will never be applied. Each call appends an empty
+     * log entry and ends this member's previous proposer, so open one and reuse it.
+     *
+     * <p>The proposer never forwards or retries a command. The log gets a prefix of its commands, in the order of the
+     * calls and all in this term, so there is no need to wait for a result before the next call. Commands from other
+     * sources, such as {@link #propose}, clients and timers, may come between them.
+     *
+     * <p>Once a command is not appended, for whatever reason, no later one is. This includes a call that throws, as do
+     * those with an idempotency key. A command that was appended reports its real outcome, even after the leadership has
+     * ended, or {@link RaftException.Certainty#UNKNOWN}. A refusal by {@link StateMachine#apply} is such an outcome, and
+     * does not affect later commands. After any other failure, call this method again, and read the state again.
+     *
+     * @param term the term from {@link #term} or {@link RaftListener#onLeadershipGained}
+     * @return a future that completes with the proposer within {@link RaftBuilder#requestTimeout}. It fails as
+     *     {@link RaftException.Kind#NO_LEADER} if this member is not the leader in that term, and is always safe to retry
+     */
+    public CompletableFuture<Proposer<C, R>> asLeader(long term) {
+        return request(engine -> {
+            RequestPromise<Proposer<C, R>> promise = engine.requests().newPromise();
+            Reply<Proposer<C, R>> reply = engine.requests().newRequest(promise, 0);
+            LeaderTaskContext local = engine.taskContext();
+            if (local == null) {
+                reply.failed(engine.node().notRunning());
+            } else {
+                LeaderProposer.open(engine.commands(), local, term, reply);
+            }
+            return promise;
+        });
     }
 
     /**
@@ -334,6 +370,16 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /** Returns the cluster's members, sorted by ID, as of the last membership change that this member has applied. */
     public List<Member> members() {
         return running() == null ? List.of() : engine().view().members();
+    }
+
+    /**
+     * Asks a member, such as the {@link #leader}, for the {@linkplain RaftBuilder#attribute attributes} that it publishes.
+     *
+     * @return a future that completes with the attributes, which are empty if the member runs an older release of
+     *     Coracle. It fails with an {@link IOException} if the member does not respond within the request timeout
+     */
+    public CompletableFuture<Map<String, String>> attributes(Member member) {
+        return request(engine -> engine.attributesOf(member.id(), member.address()));
     }
 
     /** Returns the {@link RaftBuilder#applicationVersion} with which this member was started. */

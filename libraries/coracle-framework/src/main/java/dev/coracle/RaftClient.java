@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.ClientRouting;
 import dev.coracle.internal.client.MemberAdminClient;
@@ -16,6 +17,7 @@ import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.InlineDecoding;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTraceFactory;
+import dev.coracle.internal.route.LeaderAttributesTask;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -29,10 +31,12 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -291,6 +295,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private final CommandSender<C, R> commands;
     private final Supplier<CompletableFuture<?>> administratorCheck;
     private final Supplier<List<Member>> members;
+    private final Function<Member, CompletableFuture<Map<String, String>>> attributes;
     private final Runnable onClose;
     private final Consistency consistency;
 
@@ -304,7 +309,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             CommandVersionGate gate,
             Supplier<Long> nonces,
             Supplier<CompletableFuture<?>> administratorCheck,
-            Supplier<List<Member>> members) {
+            Supplier<List<Member>> members,
+            Function<Member, CompletableFuture<Map<String, String>>> attributes) {
         MemberConfiguration<C, R, ?> settings = type.template();
         this.commands = new CommandSender<>(
                 new CommandSender.Options<>(
@@ -320,6 +326,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 gate);
         this.administratorCheck = administratorCheck;
         this.members = members;
+        // The leader that a RaftException names may have a replica's ID.
+        this.attributes = member -> attributes.apply(Member.voter(MemberIds.hostOf(member.id()), member.address()));
         this.onClose = () -> {};
         consistency = Consistency.LINEARIZABLE;
     }
@@ -328,6 +336,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         commands = client.commands;
         administratorCheck = client.administratorCheck;
         members = client.members;
+        attributes = client.attributes;
         onClose = client.onClose;
         this.consistency = consistency;
     }
@@ -349,6 +358,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
         members = () -> origin.members().members();
+        attributes = operatorCalls::attributes;
         consistency = Consistency.LINEARIZABLE;
         onClose = () -> {
             operatorCalls.close();
@@ -496,6 +506,27 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     /** Returns the cluster's members as last reported to this client, or an empty list before the first response. */
     public List<Member> members() {
         return members.get();
+    }
+
+    /**
+     * Asks one of the {@link #members} for the {@linkplain RaftBuilder#attribute attributes} that it publishes.
+     *
+     * @return a future that completes with the attributes, which are empty if the member runs an older release of
+     *     Coracle. It fails with an {@link IOException} if the member does not respond within the request timeout
+     */
+    public CompletableFuture<Map<String, String>> attributes(Member member) {
+        return attributes.apply(Objects.requireNonNull(member, "member"));
+    }
+
+    /**
+     * Finds the leader, and asks it for the {@linkplain RaftBuilder#attribute attributes} that it publishes. The client
+     * must be able to reach the leader directly. Another member may have been elected by the time the result is used.
+     *
+     * @return a future that completes with the attributes, which are empty if the leader runs an older release of
+     *     Coracle, or fails with a {@link RaftException}
+     */
+    public CompletableFuture<Map<String, String>> leaderAttributes() {
+        return commands.read(new LeaderAttributesTask());
     }
 
     /**

@@ -96,7 +96,8 @@ public final class RaftHost implements AutoCloseable {
                     client.gate(),
                     client::nonce,
                     () -> CompletableFuture.completedFuture(true),
-                    root::members);
+                    root::members,
+                    root::attributes);
         });
     }
 

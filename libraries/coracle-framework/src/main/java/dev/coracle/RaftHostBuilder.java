@@ -193,6 +193,12 @@ public final class RaftHostBuilder {
         return this;
     }
 
+    /** Publishes a fact about this host, which all its replicas share. See {@link RaftBuilder#attribute}. */
+    public RaftHostBuilder attribute(String name, String value) {
+        root.attribute(name, value);
+        return this;
+    }
+
     void claimLevel(int level) {
         root.claimLevel(level);
     }

@@ -83,6 +83,7 @@ class WaitsInApplyTest {
             entry("Raft.propose/1", () -> raft.propose("x")),
             entry("Raft.propose/2", () -> raft.propose("x", PATIENCE)),
             entry("Raft.proposeWithIndex/1", () -> raft.proposeWithIndex("x")),
+            entry("Raft.asLeader/1", () -> raft.asLeader(raft.term())),
             entry("Raft.openSession/0", () -> raft.openSession()),
             entry("Raft.read/1", () -> raft.read(state -> 1)),
             entry("Raft.read/2", () -> raft.read(Consistency.STALE, state -> 1)),
@@ -114,6 +115,8 @@ class WaitsInApplyTest {
             () -> raft.statusAsync(),
             "Raft.reports/0",
             () -> raft.reports(),
+            "Raft.attributes/1",
+            () -> raft.attributes(Member.voter(raft.id(), raft.raftAddress())),
             "Raft.canStop/1",
             () -> raft.canStop(raft.id()),
             "Raft.setApplicationRunning/1",
@@ -194,6 +197,10 @@ class WaitsInApplyTest {
                 ClusterClient own = ClusterClient.open(List.of(raft.raftAddress()))) {
             Map<String, Request> requests = Map.ofEntries(
                     entry("RaftClient.checkAdministrator/0", client::checkAdministrator),
+                    entry("RaftClient.leaderAttributes/0", client::leaderAttributes),
+                    entry(
+                            "RaftClient.attributes/1",
+                            () -> client.attributes(other.members().get(0))),
                     entry("RaftClient.propose/2 with a key", () -> client.propose("x", Once.key("k"))),
                     entry("RaftClient.propose/3 with a key", () -> client.propose("x", Once.key("k"), PATIENCE)),
                     entry("RaftClient.propose/1", () -> client.propose("x")),

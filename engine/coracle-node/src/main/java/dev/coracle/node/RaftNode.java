@@ -24,6 +24,7 @@ import dev.coracle.node.internal.work.SnapshotWriterTask;
 import dev.coracle.node.internal.work.StateMachineTask;
 import dev.coracle.node.internal.work.WorkerQueues;
 import dev.coracle.node.transport.FlushBatcher;
+import dev.coracle.node.transport.SequencedReply;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
@@ -266,7 +267,7 @@ public final class RaftNode implements AutoCloseable {
      * log since this call. A barrier is accepted even when the disk is too full for commands.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
-        submit(new NodeRequest.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
+        Reply<@Nullable Object> applied = new Reply<@Nullable Object>() {
             @Override
             public void done(@Nullable Object result) {
                 throw Check.unreachable("a proposal is answered with its index");
@@ -281,7 +282,9 @@ public final class RaftNode implements AutoCloseable {
             public void failed(Failure failure) {
                 reply.failed(failure);
             }
-        }));
+        };
+        submit(new NodeRequest.Proposal(
+                new byte[0], null, deadlineNanos, SequencedReply.<@Nullable Object>keepPosition(reply, applied)));
     }
 
     /**

@@ -38,6 +38,7 @@ enum ConfigurableRaftGroup {
                 + '.'
                 + setting.replaceAll("([A-Z])", "-$1")
                         .replaceFirst("^backup-", "backup.")
+                        .replaceFirst("^attribute$", "attributes")
                         .toLowerCase(Locale.ROOT);
     }
 

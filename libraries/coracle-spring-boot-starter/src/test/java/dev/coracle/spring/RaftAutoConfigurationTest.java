@@ -26,6 +26,7 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +83,16 @@ class RaftAutoConfigurationTest {
         long add(long number) {
             return raft.propose(number).join();
         }
+    }
+
+    @Test
+    void publishesAttributes() {
+        member.withPropertyValues("server.port=8080", "coracle.attributes.api=first:${server.port}")
+                .run(context -> {
+                    Raft<?, ?, ?> raft = context.getBean(Raft.class);
+                    assertThat(raft.awaitLeader().thenCompose(raft::attributes).join())
+                            .containsExactly(Map.entry("api", "first:8080"));
+                });
     }
 
     @Test
@@ -202,6 +213,8 @@ class RaftAutoConfigurationTest {
                 "settingNames",
                 // By the property applicationName.
                 "kind",
+                // By the property attributes.
+                "attribute",
                 // By the property client.repeatLostQueries.
                 "repeatLostQueries",
                 "logStore",

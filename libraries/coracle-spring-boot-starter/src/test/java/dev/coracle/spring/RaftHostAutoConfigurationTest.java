@@ -314,6 +314,7 @@ class RaftHostAutoConfigurationTest {
             remove-lost-after=10ms | coracle.remove-lost-after: PT0.01S
             remove-lost-after=3600 | coracle.remove-lost-after: 3600 must have a unit
             rollback-window=9999d  | coracle.rollback-window: PT239976H must be from zero
+            attributes.aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa=x | coracle.attributes: "a
             minimum-members=3      | coracle.minimum-members: 3
             host.shards.cart=2     | coracle.host.shards.cart: 2 must name the type of a GroupType bean, which is one of [carts]
             host.shards.carts=0    | coracle.host.shards.carts: 0 must be at least 1

@@ -57,7 +57,7 @@ class UnusedSettingsTest {
     private static final List<String> VALUES = List.of("""
             raft-address=127.0.0.1:9 advertise-address=127.0.0.1:9 data-directory=unused in-memory=true founders=127.0.0.1:9
             members.1=127.0.0.1:9 id=7 join=127.0.0.1:9 replaces=7 learner=true require-data=true
-            remove-lost-after=7m minimum-members=7
+            remove-lost-after=7m minimum-members=7 attributes.api=x
             ignore-cluster=7 cluster-name=x application-name=x dialect=raft-rs priority=7 request-timeout=7s tick-interval=7ms
             election-ticks=7 heartbeat-ticks=7 snapshot-entries=7 snapshot-bytes=7MB snapshot-interval=7s catch-up-entries=7
             max-snapshot-transfers=7 snapshot-bytes-per-second=7MB segment-bytes=7MB max-entry-bytes=7MB max-pending-bytes=7MB

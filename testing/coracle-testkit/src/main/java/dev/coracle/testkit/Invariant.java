@@ -360,5 +360,7 @@ public enum Invariant {
      * A cluster stores one complete backup per interval. It reports a backup only after storing it, and
      * deletes only its own surplus backups.
      */
-    SCHEDULED_BACKUPS
+    SCHEDULED_BACKUPS,
+    /** The log gets a prefix of the commands of each proposer from {@code Raft.asLeader}, in order and in its term. */
+    OWN_PROPOSALS_IN_ORDER
 }

@@ -39,6 +39,8 @@ class SimulationTest {
     private static final Map<String, List<String>> REASONS = Map.of(
             "the simulation of effects makes it",
             EffectsSimulationTest.CALLS,
+            "the simulation of a leader's own proposals makes it",
+            List.of("Raft.asLeader/1", "Raft.attributes/1", "RaftClient.attributes/1", "RaftClient.leaderAttributes/0"),
             "only passes a file to the method that takes a stream",
             List.of("ClusterClient.backup/1 to a file"),
             "only adds the default timeout",

@@ -19,6 +19,7 @@ import dev.coracle.internal.request.CommandSchemaGate;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberAttributes;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.settings.ApplicationState;
@@ -32,6 +33,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;
 import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */
@@ -52,6 +54,7 @@ public final class GroupRpcDispatcher {
     private final ChecksumMismatchResolver mismatches;
     private final ApplicationState application;
     private final long priority;
+    private final Map<String, String> attributes;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -68,6 +71,7 @@ public final class GroupRpcDispatcher {
             ChecksumMismatchResolver mismatches,
             ApplicationState application,
             long priority,
+            Map<String, String> attributes,
             World.Worker worker,
             MemberTiming timing) {
         this.identity = identity;
@@ -82,6 +86,7 @@ public final class GroupRpcDispatcher {
         this.mismatches = mismatches;
         this.application = application;
         this.priority = priority;
+        this.attributes = attributes;
         this.worker = worker;
         this.timing = timing;
     }
@@ -114,7 +119,7 @@ public final class GroupRpcDispatcher {
             case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
             case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
             case EXCHANGE_SCHEMA -> schemas.handle(in, responder);
-            case MEMBERS -> members(responder);
+            case MEMBERS -> members(in, responder);
             case TIME -> responder.answer(clocks.answer());
             case STATUS -> {
                 if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
@@ -143,7 +148,7 @@ public final class GroupRpcDispatcher {
                                 () -> responder.answer(MemberStatusRpc.encode(localStatus.report(status))))));
     }
 
-    private void members(Responder responder) {
+    private void members(ByteReader in, Responder responder) throws MalformedException {
         if (identity.dialect() != Dialect.NATIVE) {
             responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
             return;
@@ -157,7 +162,11 @@ public final class GroupRpcDispatcher {
                 node.term(),
                 tasks.slowQuery(),
                 digest.isPinning());
-        responder.answer(list.encode());
+        if (!in.hasMore()) {
+            responder.answer(list.encode());
+        } else if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
+            responder.answer(new MemberAttributes(list, node.id(), attributes).encode());
+        }
     }
 
     /**

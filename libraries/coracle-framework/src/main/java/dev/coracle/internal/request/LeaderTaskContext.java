@@ -62,21 +62,27 @@ public record LeaderTaskContext(
      */
     public void propose(
             byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
-        if (schemas.isOpen()) {
-            admit(data, needed, deadlineNanos, reply);
-        } else {
-            schemas.passEntry(data, deadlineNanos, reply, () -> admit(data, needed, deadlineNanos, reply));
-        }
-    }
-
-    private void admit(
-            byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
-        commands.pass(
+        propose(
                 data,
                 needed,
                 deadlineNanos,
                 reply,
                 (entry, timeMillis, admitted) -> recorder.propose(entry, timeMillis, deadlineNanos, admitted));
+    }
+
+    /** Passes a command to {@code next} if the {@link CommandSchemaGate} and the {@link CommandAdmissionGate} admit it. */
+    public void propose(
+            byte[] data,
+            CommandAppendPreconditions needed,
+            long deadlineNanos,
+            Reply<@Nullable Object> reply,
+            CommandAdmissionGate.Proposer next) {
+        if (schemas.isOpen()) {
+            commands.pass(data, needed, deadlineNanos, reply, next);
+        } else {
+            schemas.passEntry(
+                    data, deadlineNanos, reply, () -> commands.pass(data, needed, deadlineNanos, reply, next));
+        }
     }
 
     /**

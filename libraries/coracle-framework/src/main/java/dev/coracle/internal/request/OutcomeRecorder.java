@@ -10,6 +10,7 @@ import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.transport.SequencedReply;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -109,7 +110,7 @@ public final class OutcomeRecorder {
         } else {
             proposedMillis = timeMillis;
             proposedIndex = record.last();
-            running.propose(data, record.toContext(timeMillis), deadlineNanos, new Reply<@Nullable Object>() {
+            Reply<@Nullable Object> watched = new Reply<@Nullable Object>() {
                 @Override
                 public void done(@Nullable Object result) {
                     reply.done(result);
@@ -125,7 +126,9 @@ public final class OutcomeRecorder {
                     proposedIndex = 0;
                     reply.failed(failure);
                 }
-            });
+            };
+            running.propose(
+                    data, record.toContext(timeMillis), deadlineNanos, SequencedReply.keepPosition(reply, watched));
         }
     }
 

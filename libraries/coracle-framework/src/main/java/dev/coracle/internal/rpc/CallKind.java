@@ -71,7 +71,7 @@ public enum CallKind {
     /** Runs a query on the leader's state machine. */
     QUERY(20, Role.CLIENT, Purpose.STATE_ACCESS),
 
-    /** Returns the members and the leader as a {@link MemberList}. */
+    /** Returns the members and the leader as a {@link MemberList}, and on request the {@link MemberAttributes}. */
     MEMBERS(21, Role.CLIENT, Purpose.OPERATION),
 
     /** Returns the receiver's status as a {@code MemberReport}. */

@@ -2,8 +2,10 @@ package dev.coracle.lab.integration;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.HostClient;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
+import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.testsupport.Await;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -38,6 +41,21 @@ public final class ReadParticipant implements Side, AutoCloseable {
 
     private final List<Running> members = new ArrayList<>();
 
+    private final Map<String, String> attributes;
+
+    ReadParticipant() {
+        this(Map.of());
+    }
+
+    /** Release 10 cannot publish attributes. */
+    ReadParticipant(Map<String, String> attributes) {
+        this.attributes = attributes;
+    }
+
+    Raft<Long, Long, Total> newest() {
+        return members.get(members.size() - 1).raft();
+    }
+
     public static void main(String[] arguments) {
         new ReadParticipant().serve();
     }
@@ -63,6 +81,7 @@ public final class ReadParticipant implements Side, AutoCloseable {
                                 .join();
                     case "term" -> raft.term();
                     case "add" -> raft.propose(1L).join();
+                    case "add as client" -> addAsClient(Boolean.parseBoolean(order[1]), order[2]);
                     case "read" -> raft.read(Total::value).join();
                     case "query concurrently" ->
                         LongStream.range(0, 20)
@@ -76,13 +95,31 @@ public final class ReadParticipant implements Side, AutoCloseable {
                 });
     }
 
-    private static Running start(boolean hosted, String address, Path directory, String join) throws Exception {
+    private static long addAsClient(boolean hosted, String address) {
+        try (HostClient hosts = HostClient.builder()
+                        .addresses(address)
+                        .requestTimeout(PATIENCE)
+                        .open();
+                RaftClient<Long, Long> client = hosted
+                        ? hosts.client("total", TYPE)
+                        : RaftClient.builder(Codec.int64(), Codec.int64())
+                                .addresses(address)
+                                .requestTimeout(PATIENCE)
+                                .open()) {
+            return client.openSession().join().propose(1L).join();
+        }
+    }
+
+    private Running start(boolean hosted, String address, Path directory, String join) throws Exception {
         if (hosted) {
             var builder = RaftHost.builder()
                     .raftAddress(address)
                     .dataDirectory(directory)
                     .requestTimeout(PATIENCE)
                     .group("total", TYPE);
+            for (var attribute : attributes.entrySet()) {
+                builder.attribute(attribute.getKey(), attribute.getValue());
+            }
             RaftHost host = (join.isEmpty() ? builder : builder.join(join)).start();
             Await.until("the replica runs", () -> host.replica("total", TYPE).isPresent());
             return new Running(
@@ -92,6 +129,9 @@ public final class ReadParticipant implements Side, AutoCloseable {
                 .raftAddress(address)
                 .dataDirectory(directory)
                 .requestTimeout(PATIENCE);
+        for (var attribute : attributes.entrySet()) {
+            builder.attribute(attribute.getKey(), attribute.getValue());
+        }
         Raft<Long, Long, Total> raft = (join.isEmpty() ? builder : builder.join(join)).start();
         return new Running(raft, offset -> raft.query(offset, PATIENCE), raft::close);
     }

@@ -41,6 +41,7 @@ class HarnessBugsMachineryTest {
                 CheckpointBugs.ALL,
                 FileStateBugs.ALL,
                 NewCommandBugs.ALL,
+                LeaderProposalBugs.ALL,
                 ChangedRuleBugs.ALL,
                 LevelBugs.RAISE,
                 LevelBugs.DELETION,

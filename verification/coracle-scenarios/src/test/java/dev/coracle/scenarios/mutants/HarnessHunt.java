@@ -132,6 +132,9 @@ final class HarnessHunt {
         if (NewCommandBugs.ALL.contains(mutant)) {
             return "commands";
         }
+        if (LeaderProposalBugs.ALL.contains(mutant)) {
+            return "proposals";
+        }
         if (LevelBugs.RAISE.contains(mutant)) {
             return "level";
         }

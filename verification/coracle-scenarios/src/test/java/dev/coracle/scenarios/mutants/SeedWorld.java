@@ -6,6 +6,7 @@ import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.DeletedRecipientScenario;
 import dev.coracle.scenarios.FirstStartScenario;
 import dev.coracle.scenarios.InitialCheckpointScenario;
+import dev.coracle.scenarios.LeaderProposalScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
 import dev.coracle.scenarios.LevelRaiseScenario;
 import dev.coracle.scenarios.LostMemberSimulation;
@@ -38,6 +39,10 @@ public final class SeedWorld {
             }
             if (kind.equals("commands")) {
                 NewCommandScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("proposals")) {
+                LeaderProposalScenario.run(seed);
                 return "";
             }
             if (kind.equals("rules")) {

@@ -7,13 +7,16 @@ import dev.coracle.node.internal.base.RequestFailureFactory;
 import dev.coracle.node.internal.request.InFlightRequestTracker;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.storage.UnwrittenBytesTracker;
+import dev.coracle.node.transport.SequencedReply;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.Proposal;
+import dev.coracle.raft.ProposalOutcome;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds requests to a leader's log in the order of their arrival. Commands are proposed in batches, and configuration
@@ -36,6 +39,11 @@ public final class ProposalAppender {
 
     private final List<NodeRequest.Proposal> batchRequests = new ArrayList<>();
     private long batchBytes;
+
+    /** The only {@linkplain SequencedReply sequence} that may continue, and its last position in the log or the batch. */
+    private @Nullable Object sequence;
+
+    private long lastPosition;
 
     /**
      * Creates a proposer.
@@ -93,6 +101,10 @@ public final class ProposalAppender {
     }
 
     private void add(NodeRequest.Proposal proposal) {
+        SequencedReply<?> sequenced = proposal.sequenced();
+        if (sequenced != null && !admitsInOrder(proposal, sequenced)) {
+            return;
+        }
         if (!store.hasSpace() && !proposal.entry.isEmpty() && !settings.usesReserve.test(proposal.entry)) {
             openRequests.fail(
                     proposal,
@@ -109,6 +121,30 @@ public final class ProposalAppender {
         batch.add(proposal.entry);
         batchRequests.add(proposal);
         batchBytes += proposal.entry.encodedSize();
+        if (sequenced != null) {
+            sequence = sequenced.sequence();
+            lastPosition = sequenced.position();
+        }
+    }
+
+    /**
+     * Returns whether a proposal has the current term and continues its sequence, and fails it if not. The Raft core gets
+     * no input before the batch is proposed, so its term cannot change in between.
+     */
+    private boolean admitsInOrder(NodeRequest.Proposal proposal, SequencedReply<?> sequenced) {
+        if (core.leader() != settings.id || core.term() != sequenced.term()) {
+            openRequests.failNotLeader(proposal, core.leader());
+            return false;
+        }
+        boolean isNext = sequenced.sequence().equals(sequence) && sequenced.position() == lastPosition + 1;
+        if (!isNext && sequenced.position() != 0) {
+            refuse(
+                    proposal,
+                    "an earlier command of this proposer was not appended, or a newer proposer has replaced it. Call"
+                            + " asLeader again, and decide again from the state");
+            return false;
+        }
+        return true;
     }
 
     /** Proposes the collected commands to the Raft core, if there are any. */
@@ -119,6 +155,10 @@ public final class ProposalAppender {
         Proposal proposal = core.propose(batch);
         uncommitted.onProposed(proposal, batch.size());
         for (int i = 0; i < batchRequests.size(); i++) {
+            if (proposal.outcome() != ProposalOutcome.APPENDED
+                    && batchRequests.get(i).sequenced() != null) {
+                sequence = null;
+            }
             handleOutcome(batchRequests.get(i), proposal, i);
         }
         batch.clear();

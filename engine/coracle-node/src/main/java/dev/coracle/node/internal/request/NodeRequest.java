@@ -7,6 +7,7 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.text.LogText;
 import dev.coracle.node.transport.ForwardedRead;
+import dev.coracle.node.transport.SequencedReply;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -162,6 +163,11 @@ public abstract class NodeRequest<T extends @Nullable Object> {
                 byte[] data, byte @Nullable [] context, long deadlineNanos, Reply<? super @Nullable Object> reply) {
             super(deadlineNanos, data.length, reply);
             entry = new Entry(0, 0, EntryType.NORMAL, data, context);
+        }
+
+        /** Returns this proposal's term and position in an ordered sequence, or null if it belongs to none. */
+        public @Nullable SequencedReply<?> sequenced() {
+            return reply instanceof SequencedReply<?> sequenced ? sequenced : null;
         }
 
         @Override

@@ -19,6 +19,7 @@ import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.InProcessRpcCaller;
+import dev.coracle.internal.route.LeaderAttributesTask;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
@@ -124,6 +125,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                 || task instanceof StateMachineCallTask<?>
                 || task instanceof DeliverMessagesTask
                 || task instanceof FetchSchemaTask
+                || task instanceof LeaderAttributesTask
                 || task instanceof OutboxAdminTask
                 || task instanceof EffectQueryTask<?>;
     }

@@ -217,6 +217,11 @@ public final class RaftSafetyChecker {
         }
     }
 
+    /** Returns the term of a committed entry, or 0 if it is not known. */
+    public long committedTerm(long index) {
+        return index <= committedUpTo ? committedTerms[(int) index] : 0;
+    }
+
     private boolean isCommitted(LogAfterPowerLoss log, long index) {
         return index <= committedUpTo && committedTerms[(int) index] == log.term(index);
     }
