@@ -124,7 +124,7 @@ class RocksDbViewTest {
         table.put("more", bytes("c"), bytes("3"));
         Path checkpoint = root.resolve("checkpoint");
         table.checkpoint(checkpoint);
-        for (int round = 0; round < Integer.getInteger("coracle.seeds", 20); round++) {
+        for (int round = 0; round < 20; round++) {
             RocksDbView view = table.openView();
             CountDownLatch reading = new CountDownLatch(3);
             List<Future<?>> reads = new ArrayList<>();
