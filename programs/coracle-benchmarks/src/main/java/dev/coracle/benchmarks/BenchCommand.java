@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
                     + " so that machines can be compared.",
         },
         mixinStandardHelpOptions = true,
-        subcommands = {WalBenchCommand.class, DiskBenchCommand.class})
+        subcommands = {WalBenchCommand.class, DiskBenchCommand.class, ViewsBenchCommand.class})
 public final class BenchCommand implements Callable<Integer> {
     private static final String PREFIX = "coracle-bench-";
 
