@@ -34,7 +34,8 @@ module dev.coracle {
             dev.coracle.store;
     exports dev.coracle.internal.settings to
             dev.coracle.cli,
-            dev.coracle.commands;
+            dev.coracle.commands,
+            dev.coracle.store;
     exports dev.coracle.internal.status to
             dev.coracle.metrics;
     exports dev.coracle.internal.tls to

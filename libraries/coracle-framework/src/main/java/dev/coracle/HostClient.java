@@ -25,6 +25,7 @@ import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.settings.PendingBytesDefault;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import io.grpc.ChannelCredentials;
@@ -83,7 +84,9 @@ public final class HostClient implements AutoCloseable {
         private Duration requestTimeout = Duration.ofSeconds(5);
         private boolean repeatLostQueries = true;
         private Set<String> acceptedShapes = Set.of();
-        private long maxPendingBytes = 64 << 20;
+
+        /** The limit that the application has set, or 0. */
+        private long maxPendingBytes;
 
         private Builder() {}
 
@@ -188,8 +191,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum total size, in bytes, of in-flight requests to all groups. The default is 64 MiB. A single
-         * group may use up to a quarter of what the other groups have left free.
+         * Sets the maximum total size, in bytes, of in-flight requests to all groups. The default is an eighth of the
+         * heap, and at most 64 MiB. A single group may use up to a quarter of what the other groups have left free.
          *
          * <p>The effective limit is never less than 16 times the largest {@link GroupType#maxEntryBytes} of the groups
          * in use.
@@ -244,7 +247,11 @@ public final class HostClient implements AutoCloseable {
                 worker);
         rootRequests = new PendingRequestTracker(root, MAX_OPERATOR_BYTES, timeout);
         calls = new MemberAdminClient(root.cluster(), caller, worker, root, timeout);
-        groups = new GroupRouteCache(root, caller, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
+        // The budget grows when a group with larger commands is first used.
+        long maxPendingBytes = builder.maxPendingBytes > 0
+                ? builder.maxPendingBytes
+                : PendingBytesDefault.of(world.threads().heap(), 0);
+        groups = new GroupRouteCache(root, caller, worker, maxPendingBytes, timeout, builder.requestObserver);
         administration = new HostedGroupAdminClient(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;

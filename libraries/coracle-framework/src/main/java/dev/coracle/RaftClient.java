@@ -24,6 +24,7 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.OverriddenBuilderSettingsTracker;
+import dev.coracle.internal.settings.PendingBytesDefault;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
@@ -86,7 +87,10 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private Duration requestTimeout = Duration.ofSeconds(5);
         private boolean repeatLostQueries = true;
         private int maxEntryBytes = 1 << 20;
-        private long maxPendingBytes = 64 << 20;
+
+        /** The limit that the application has set, or 0. */
+        private long maxPendingBytes;
+
         private Consumer<? super C> commandCheck = command -> {};
         private ToIntFunction<? super C> commandVersion = command -> 0;
         private Set<String> acceptedShapes = Set.of();
@@ -221,7 +225,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
         /**
          * Sets the maximum total size of this client's in-flight requests, in bytes. Further requests fail as
-         * {@code OVERLOADED}. The default is 64 MiB.
+         * {@code OVERLOADED}. The default is an eighth of the heap and at most 64 MiB, but enough for two commands of
+         * {@link #maxEntryBytes}.
          *
          * @see RaftBuilder#maxPendingBytes
          */
@@ -380,7 +385,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         setting -> setting),
                 new PendingRequestTracker(
                         origin,
-                        builder.maxPendingBytes,
+                        builder.maxPendingBytes > 0
+                                ? builder.maxPendingBytes
+                                : PendingBytesDefault.of(world.threads().heap(), builder.maxEntryBytes),
                         ByteBudget.Share.UNLIMITED,
                         builder.requestTimeout,
                         new RequestTraceFactory(builder.requestObserver, "")),

@@ -382,7 +382,8 @@ public final class NodeConfig {
          *
          * <p>{@link #logCacheBytes} is lowered to a sixteenth of the heap, but not below {@link #maxSizePerMessage}.
          * {@link #maxInboundBytes} and {@link #maxInflightBytes} are each lowered to an eighth of the heap, but not
-         * below twice {@link #maxSizePerMessage}.
+         * below twice {@link #maxSizePerMessage}. So is {@link #maxUncommittedBytes}, but not below
+         * {@link #maxPendingBytes}.
          */
         public Builder heapBytes(long value) {
             if (value > 0) {
@@ -392,6 +393,8 @@ public final class NodeConfig {
                 settings.maxInboundBytes = Math.min(settings.maxInboundBytes, share);
                 settings.maxInflightBytes =
                         Math.min(settings.maxInflightBytes, Math.max(share, settings.maxSizePerMessage));
+                settings.maxUncommittedBytes =
+                        Math.min(settings.maxUncommittedBytes, Math.max(share, settings.maxPendingBytes));
             }
             return this;
         }

@@ -81,6 +81,15 @@ class NodeConfigTest {
     }
 
     @Test
+    void uncommittedEntriesMayUseAsMuchOfASmallHeapAsPendingRequests() {
+        for (long pendingBytes : new long[] {2 << 20, 32 << 20}) {
+            NodeConfig.Builder builder = NodeConfig.builder().id(1).maxPendingBytes(pendingBytes);
+            assertThat(builder.heapBytes(128 << 20).build().settings.maxUncommittedBytes)
+                    .isEqualTo(Math.max(pendingBytes, 16 << 20));
+        }
+    }
+
+    @Test
     void aHeapLimitLeavesRoomForMessagesOfAnySize() {
         NodeConfig.Builder builder =
                 NodeConfig.builder().id(1).maxSizePerMessage(Long.MAX_VALUE).maxInflightBytes(Long.MAX_VALUE);

@@ -32,7 +32,7 @@ public final class GrpcNetworkFactory implements World.Networks {
      */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 
-    private static final long MAX_HOST_QUEUE_BYTES = 32 << 20;
+    private static final long MAX_QUEUE_BYTES = 32 << 20;
 
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
@@ -77,10 +77,9 @@ public final class GrpcNetworkFactory implements World.Networks {
         // Use a fixed number of threads, because clients of the previous release make hundreds of concurrent gRPC
         // calls when they lose their frame connection.
         config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
+        // A send queue fills up if its peer stops reading. A host has more peers, so it gives each a smaller share.
+        config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / (host ? 16 : 8), MAX_QUEUE_BYTES));
         if (host) {
-            // Keep each send queue small relative to the heap. If the receiving host stops reading, hundreds of groups
-            // can together fill the queue.
-            config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
             config.ioThreads(threads);
         }
         if (binding.raftServiceHandler() != null) {

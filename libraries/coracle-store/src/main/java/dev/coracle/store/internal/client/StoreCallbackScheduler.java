@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Heap;
 import dev.coracle.RaftException;
 import dev.coracle.internal.world.World;
 import java.util.List;
@@ -51,6 +52,10 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         steps = world.threads().reserved().dependents();
         timer = world.threads().forPurpose(World.Purpose.TIMERS).worker("coracle-store-timer");
         timer.repeat(this::sweep, SWEEP_NANOS);
+    }
+
+    Heap heap() {
+        return world.threads().heap();
     }
 
     public long nanoTime() {

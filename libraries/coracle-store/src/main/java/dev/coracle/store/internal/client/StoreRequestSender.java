@@ -31,7 +31,7 @@ public final class StoreRequestSender {
     private final StoreCallbackScheduler scheduler;
     private final Duration timeout;
     private final ClientSessionPool sessions;
-    private final PendingRequestQuota quota = new PendingRequestQuota();
+    private final PendingRequestQuota quota;
     private final LongPollSender polls;
     private final StoreCallTracer traces;
     private final AtomicLong nextWarningNanos;
@@ -46,6 +46,7 @@ public final class StoreRequestSender {
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.timeout = timeout;
+        quota = new PendingRequestQuota(scheduler.heap());
         sessions = new ClientSessionPool(cluster, scheduler, timeout);
         polls = new LongPollSender(cluster, scheduler, this::hasStopped, this::warnOfRetry);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());

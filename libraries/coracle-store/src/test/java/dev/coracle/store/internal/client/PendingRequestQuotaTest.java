@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.Heap;
 import dev.coracle.store.Op;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -39,6 +41,15 @@ class PendingRequestQuotaTest extends StubConnection {
 
         fill(MAX_REQUESTS - 31, 0);
         assertThatThrownBy(put(0)::join).hasMessageContaining("which is the limit");
+    }
+
+    @Test
+    void aSmallHeapLowersTheQuotaButAdmitsTheLargestRequest() {
+        PendingRequestQuota small = new PendingRequestQuota(new Heap(128 << 20, true, 0));
+        small.take(8 << 20);
+        assertThatThrownBy(() -> small.take(1)).hasMessageContaining("which is the limit");
+
+        new PendingRequestQuota(new Heap(1 << 20, true, 0)).take(Wire.MAX_REQUEST_BYTES);
     }
 
     @Test
