@@ -63,6 +63,8 @@ find_long_test_tools() {
     find_curl
     find_fault_tools
     has openssl || try_to_install openssl
+    has etcdctl || try_to_install etcd-client
+    has etcdctl || echo ".ci/run: SKIPPED: the manual's etcdctl command, which needs etcd-client"
     has chromium chromedriver || try_to_install chromium chromium-driver
     has chromium chromedriver || echo ".ci/run: SKIPPED: the status page in a browser, which needs chromium and chromium-driver"
     python3 -m pip --version >/dev/null 2>&1 || try_to_install python3-pip

@@ -2,7 +2,7 @@
 # location in your registry.
 #
 # The pods start only when their Secret exists:
-#   coracle tls init cluster.pem && kubectl create secret generic store-tls --from-file=cluster.pem
+#   coracle tls init cluster.pem --host store-clients && kubectl create secret generic store-tls --from-file=cluster.pem
 #
 # Do not apply this file to a cluster that runs without TLS, because a rolling update cannot enable TLS. To upgrade such a cluster,
 # keep its manifest, and add the variable CORACLE_INSECURE: "true" before you change the image. That also survives a rollback.

@@ -7,16 +7,22 @@ import dev.coracle.etcd.EtcdServer;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
+import java.io.ByteArrayInputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class TlsCommandTest {
@@ -55,6 +61,35 @@ class TlsCommandTest {
     }
 
     @Test
+    void initAddsHostsToTheCertificate() throws Exception {
+        Path file = folder.resolve("cluster.pem");
+        run(0, "tls", "init", file.toString(), "--host=store,*.store.default.svc", "--host=192.0.2.7,::1,localhost");
+
+        String text = Files.readString(file);
+        byte[] certificate =
+                text.substring(text.indexOf("-----BEGIN CERTIFICATE")).getBytes(StandardCharsets.US_ASCII);
+        X509Certificate parsed = (X509Certificate)
+                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(certificate));
+        assertThat(parsed.getSubjectAlternativeNames())
+                .map(name -> name.get(0) + " " + name.get(1))
+                .containsExactly(
+                        "2 localhost",
+                        "7 127.0.0.1",
+                        "2 store",
+                        "2 *.store.default.svc",
+                        "7 192.0.2.7",
+                        "7 0:0:0:0:0:0:0:1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"store:2379", "https://store", "a b", "*", "store.*.svc"})
+    void initRefusesAnInvalidHost(String host) {
+        assertThat(run(2, "tls", "init", folder.resolve("cluster.pem").toString(), "--host=" + host))
+                .contains("--host: \"" + host + "\" must be");
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
     void theStatusNamesAnEtcdPortWhileItIsOpen() throws Exception {
         try (RaftHost host = RaftHost.builder()
                         .raftAddress("127.0.0.1:" + Ports.free())
@@ -82,7 +117,7 @@ class TlsCommandTest {
     void theStatusNamesAnOpenPortWithoutFailing(String host, boolean tls, boolean open) throws Exception {
         Path file = folder.resolve("cluster.pem");
         Path savedOnWindows = folder.resolve("copy.pem");
-        TlsFileGenerator.create(file);
+        TlsFileGenerator.create(file, List.of());
         Files.writeString(savedOnWindows, '\ufeff' + Files.readString(file).replace("\n", "\r\n"));
         int port = Ports.free();
         String address = "127.0.0.1:" + port;

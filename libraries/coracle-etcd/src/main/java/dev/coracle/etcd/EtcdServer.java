@@ -253,8 +253,8 @@ public final class EtcdServer implements AutoCloseable {
             if (open && !allowed) {
                 throw new IllegalArgumentException(
                         "URL to listen at: " + url + " is not a loopback address, and without"
-                                + " mutual TLS anyone who can reach it could read and change all keys. Either run `coracle tls init"
-                                + " cluster.pem` and use an https URL with tls(TlsFiles.shared(file)), or accept the risk with the"
+                                + " mutual TLS anyone who can reach it could read and change all keys. Either use an https URL"
+                                + " with tls(TlsFiles), or accept the risk with the"
                                 + " member's setting insecure or CORACLE_INSECURE=true");
             }
             InetSocketAddress address = ports.listen(url, credentials, methods, gateway);

@@ -143,7 +143,8 @@ class EtcdServerTest extends Served {
                 EtcdServer.builder("https://127.0.0.1:0", "http://0.0.0.0:0").tlsWithoutClientCertificates(tls))) {
             assertThatThrownBy(() -> open.start(store))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContainingAll("http://0.0.0.0:0", "coracle tls init", "insecure");
+                    .hasMessageContainingAll("http://0.0.0.0:0", "use an https URL", "insecure")
+                    .hasMessageNotContaining("tls init");
         }
         try (Store insecure = Store.start(
                         member -> member.raftAddress("127.0.0.1:0").inMemory().insecure(true));

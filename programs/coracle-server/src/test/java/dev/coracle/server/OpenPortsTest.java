@@ -63,6 +63,21 @@ class OpenPortsTest {
     }
 
     @Test
+    void withTlsTheErrorForAnHttpUrlAsksOnlyForHttps() {
+        StringWriter err = new StringWriter();
+        CommandLine command = new CommandLine(new StoreCommand(levels -> {})).setErr(new PrintWriter(err));
+        int status = command.execute(
+                "--raft-address=127.0.0.1:8",
+                "--tls-file=../../libraries/coracle-framework/src/test/resources/tls/shared-old.pem",
+                "--listen-client-urls=http://0.0.0.0:9",
+                "--data-dir=" + folder);
+        assertThat(status).isEqualTo(2);
+        assertThat(err.toString().lines().findFirst().orElseThrow())
+                .contains("http://0.0.0.0:9", "use an https URL")
+                .doesNotContain("tls init");
+    }
+
+    @Test
     void beyondLoopbackAStoreShowsNoLocksAndTakesNoActions() throws Exception {
         start(StoreMain.class, Map.of(), "--raft-address=127.0.0.1:" + raftPort, "--web-server=0.0.0.0:" + webPort);
         try (Store store = Store.connect("127.0.0.1:" + raftPort);

@@ -139,11 +139,13 @@ public final class StoreOptions extends MemberOptions {
             URI url = URI.create(listenUrl.strip());
             HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
             if (url.getScheme().equals("http") && !isInsecure() && !address.isLoopback()) {
+                String remedy = certificateTrusting(null) == null
+                        ? "run `coracle tls init cluster.pem` and use an https URL with --tls-file"
+                        : "use an https URL, because the member's TLS settings do not apply to http";
                 throw new IllegalArgumentException(
                         LISTEN + ": " + url + " is not a loopback address, and without mutual"
-                                + " TLS anyone who can reach it could read and change all keys. Either run `coracle tls init"
-                                + " cluster.pem` and use an https URL with --tls-file, or accept the risk with --insecure or"
-                                + " CORACLE_INSECURE=true");
+                                + " TLS anyone who can reach it could read and change all keys. Either " + remedy
+                                + ", or accept the risk with --insecure or CORACLE_INSECURE=true");
             }
             probe(url, address);
         }
