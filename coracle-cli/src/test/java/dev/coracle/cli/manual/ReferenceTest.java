@@ -118,7 +118,8 @@ class ReferenceTest {
                 for (String method : row.code("builder")) {
                     // A member leaves this default to its node.
                     Object actual = field(method.equals("snapshotEntries") ? new NodeSettings() : holder, method);
-                    assertDefault(row, method, actual);
+                    // A member derives this default from its heap when it starts.
+                    assertDefault(row, method, method.equals("maxPendingBytes") ? null : actual);
                 }
             }
         });
