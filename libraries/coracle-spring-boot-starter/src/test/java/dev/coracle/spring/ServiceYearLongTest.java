@@ -377,18 +377,10 @@ class ServiceYearLongTest {
         return new Release(jars.toAbsolutePath() + "/*:" + others, version.schema(), version.properties());
     }
 
-    /** Returns the jars of the newest release if CI has built them, and otherwise the newest stored jars. */
-    private static Path previousRelease() throws IOException {
+    /** Returns the jars of the newest release, which CI builds. */
+    private static Path previousRelease() {
         String built = System.getProperty("coracle.release.jars");
-        if (built != null) {
-            return Path.of(built);
-        }
-        Path stored = Path.of(System.getProperty("coracle.shared", "."), "released");
-        return Files.readAllLines(ROOT.resolve(".ci/releases")).stream()
-                .map(stored::resolve)
-                .filter(Files::isDirectory)
-                .reduce((older, newer) -> newer)
-                .orElseGet(() -> abort("no release is in " + stored));
+        return built != null ? Path.of(built) : abort("run by .ci/run, which builds the newest release");
     }
 
     private String coracle(String... arguments) {

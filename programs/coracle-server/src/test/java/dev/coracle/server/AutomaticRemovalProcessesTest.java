@@ -106,7 +106,6 @@ class AutomaticRemovalProcessesTest {
                 folder.resolve("empty").toString());
         try (Store client =
                 Store.builder().requestTimeout(Duration.ofMillis(300)).connect(to -> to.addresses(addresses.get(0)))) {
-            // The words of ae09dae9 and of 07dee10f.
             Pattern reason = Pattern.compile("\\(a member of the cluster|its cluster still runs");
             Await.until(
                     "the founder waits",

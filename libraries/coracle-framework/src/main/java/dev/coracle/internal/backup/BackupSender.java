@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +26,7 @@ public final class BackupSender implements AutoCloseable {
     /** The session number in a client's first request, which starts a backup. */
     public static final long BEGIN = 0;
 
-    /** The session number that asks for the schema of the data. Older releases refuse it as an expired session. */
+    /** The session number that asks for the schema of the data. */
     public static final long SCHEMA = 2;
 
     /** The size of every chunk except the last. All versions use this size. */
@@ -75,30 +74,18 @@ public final class BackupSender implements AutoCloseable {
      * start a backup, and otherwise the number of the download session.
      */
     public void handle(ByteReader in, Responder responder) throws MalformedException {
-        handle(backups, in, responder);
-    }
-
-    /**
-     * Handles a request for a backup of the given hosted group. If {@code source} is null because the replica is not
-     * running, a request to start a backup gets an empty response.
-     */
-    public void handle(@Nullable BackupSource source, ByteReader in, Responder responder) throws MalformedException {
         long number = in.int64("session");
         long leftNanos = in.int64("leftNanos");
         in.end("request");
         if (number == SCHEMA) {
-            responder.answer(source == null ? new byte[0] : source.schema().encode());
+            responder.answer(backups.schema().encode());
             return;
         }
         if (number != BEGIN) {
             worker.execute(() -> sendNextPiece(number, responder));
             return;
         }
-        if (source == null) {
-            responder.answer(new byte[0]);
-            return;
-        }
-        source.open(
+        backups.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
                 ReplyCallbackFactory.of(
                         opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),

@@ -1,18 +1,14 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.hosts.backup.CatalogueRpcCodec;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
 import dev.coracle.internal.hosts.backup.ConsistentBackupSender;
-import dev.coracle.internal.hosts.backup.GroupCatalogueResponse;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
-import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
-import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
@@ -22,12 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Handles the calls with which clients read the cluster's catalogue of groups and back up a host's groups. */
 record GroupBackupCallHandler(
-        DeferredRaftNodeReference root,
-        GroupCatalogue catalogue,
-        LocalReplicaRegistry replicas,
-        BackupSender sender,
-        ConsistentBackupSender cuts,
-        Clock clock) {
+        DeferredRaftNodeReference root, GroupCatalogue catalogue, ConsistentBackupSender cuts, Clock clock) {
     private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
 
     void addTo(HostRpcDispatcher table) {
@@ -38,7 +29,6 @@ record GroupBackupCallHandler(
         table.on(CallKind.CATALOGUE, this::sendCatalogue);
         table.on(CallKind.KNOWN_CATALOGUE, (in, responder) -> sendKnownCatalogue(responder));
         table.on(CallKind.GROUP_CUT, this::cut);
-        table.on(CallKind.GROUP_BACKUP, this::sendGroup);
     }
 
     private void cut(ByteReader in, Responder responder) throws MalformedException {
@@ -53,11 +43,6 @@ record GroupBackupCallHandler(
      */
     private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
-        if (!in.hasMore()) {
-            responder.refuse(
-                    "this tool is too old to back up the groups consistently: use the tool of the hosts' version");
-            return;
-        }
         RaftNode node = root.get();
         if (node == null) {
             responder.refuse(root.notRunning().text());
@@ -66,7 +51,7 @@ record GroupBackupCallHandler(
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
                 ReplyCallbackFactory.of(
-                        index -> responder.answer(new GroupCatalogueResponse(catalogue.state()).encode()),
+                        index -> responder.answer(CatalogueRpcCodec.response(catalogue.state())),
                         failure -> responder.refuse(failure.text())));
     }
 
@@ -80,11 +65,5 @@ record GroupBackupCallHandler(
                     .bytes(catalogue.state().forClients().encode())
                     .toByteArray());
         }
-    }
-
-    private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager lifecycle = replicas.lifecycle(in.text("group"));
-        RaftMemberComponents<?, ?, ?> replica = lifecycle == null ? null : lifecycle.serving();
-        sender.handle(replica == null ? null : replica.backups(), in, responder);
     }
 }

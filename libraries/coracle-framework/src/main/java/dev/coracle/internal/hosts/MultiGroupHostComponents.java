@@ -3,7 +3,6 @@ package dev.coracle.internal.hosts;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -92,7 +91,6 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
             ReplicaStatusCollector reports,
             ReplicaReportCollector reportCollector,
             HostHealth health,
-            BackupSender backups,
             ConsistentBackupSender cuts,
             GroupAdminOperations admin,
             boolean joins) {}
@@ -243,7 +241,6 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                 reports,
                 reportCollector,
                 health,
-                new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new ConsistentBackupSender(
                         replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
                 GroupAdminOperations.of(
@@ -280,8 +277,7 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                         host.placement().requests(),
                         host.placement().survey())
                 .addTo(table);
-        new GroupBackupCallHandler(node, catalogue, host.replicas(), host.backups(), host.cuts(), world.clock())
-                .addTo(table);
+        new GroupBackupCallHandler(node, catalogue, host.cuts(), world.clock()).addTo(table);
         return table;
     }
 
@@ -337,7 +333,6 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                             .close(new StopReason(
                                     StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
         } finally {
-            parts().backups().close();
             parts().cuts().close();
             pools.close();
         }

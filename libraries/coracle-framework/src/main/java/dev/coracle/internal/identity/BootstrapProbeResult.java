@@ -67,8 +67,8 @@ sealed interface BootstrapProbeResult {
      * @param peers the last known addresses of the members
      * @param founders the cluster's initial members; empty unless the responding member is one of them
      * @param removed the IDs of the most recently removed members
-     * @param uptimeMillis how long the member has been running; 0 if it runs 07dee10f or earlier
-     * @param hasLeader whether the member knows a leader; false if it runs 07dee10f or earlier
+     * @param uptimeMillis how long the member has been running
+     * @param hasLeader whether the member knows a leader
      * @param foundingLevel see {@link ClusterIdentityFile#foundingLevel}
      */
     record InCluster(
@@ -124,13 +124,10 @@ sealed interface BootstrapProbeResult {
         }
     }
 
-    /**
-     * The result for a member whose release is too old to report whether it belongs to a cluster (the {@code PRESENCE}
-     * call).
-     */
-    record OlderMember() implements BootstrapProbeResult {}
+    /** The result for a response that cannot be decoded, which may come from a member of another release. */
+    record Unreadable(String reason) implements BootstrapProbeResult {}
 
-    /** The result for an address that gave no usable response. */
+    /** The result for an address that gave no response. */
     record Unknown(String reason) implements BootstrapProbeResult {}
 
     /**
@@ -141,10 +138,15 @@ sealed interface BootstrapProbeResult {
     static CompletableFuture<BootstrapProbeResult> ask(Caller caller, String address, boolean decisive) {
         byte[] request = new ByteWriter().bool(decisive).toByteArray();
         return RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
-                .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
-                .exceptionally(error -> RpcClientUtils.isUnknownKind(CallKind.PRESENCE, RpcClientUtils.text(error))
-                        ? new OlderMember()
-                        : new Unknown(RpcClientUtils.text(error).replace(address + ": ", "")));
+                .handle((reply, error) -> {
+                    try {
+                        return error == null
+                                ? decode(reply)
+                                : new Unknown(RpcClientUtils.text(error).replace(address + ": ", ""));
+                    } catch (MalformedException e) {
+                        return new Unreadable(String.valueOf(e.getMessage()));
+                    }
+                });
     }
 
     /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
@@ -163,20 +165,15 @@ sealed interface BootstrapProbeResult {
         for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
             founders.add(new Founder(in.text("address"), in.int64("incarnation")));
         }
-        // The short response of any release must count as a member's, or founders could start a second cluster beside
-        // it.
-        List<Long> removed = in.hasMore() ? in.ids("removed") : List.of();
-        return in.hasMore()
-                ? new InCluster(
-                        configuration,
-                        clusterId,
-                        peers,
-                        founders,
-                        removed,
-                        in.int64("uptime"),
-                        in.bool("hasLeader"),
-                        readLevel(in))
-                : new InCluster(configuration, clusterId, peers, founders, removed, 0, false, 0);
+        return new InCluster(
+                configuration,
+                clusterId,
+                peers,
+                founders,
+                in.ids("removed"),
+                in.int64("uptime"),
+                in.bool("hasLeader"),
+                readLevel(in));
     }
 
     private static int readLevel(ByteReader in) throws MalformedException {

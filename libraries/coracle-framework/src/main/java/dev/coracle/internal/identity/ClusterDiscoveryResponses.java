@@ -3,8 +3,8 @@ package dev.coracle.internal.identity;
 import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
 import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
-import dev.coracle.internal.identity.BootstrapProbeResult.OlderMember;
 import dev.coracle.internal.identity.BootstrapProbeResult.Unknown;
+import dev.coracle.internal.identity.BootstrapProbeResult.Unreadable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -84,10 +84,9 @@ record ClusterDiscoveryResponses(
     List<String> obstacles(Collection<String> suspects) {
         List<String> obstacles = new ArrayList<>();
         answers.forEach((address, answer) -> {
-            String obstacle =
-                    founders().contains(address) || suspects.contains(address) || answer instanceof OlderMember
-                            ? obstacle(address, answer)
-                            : "";
+            String obstacle = founders().contains(address) || suspects.contains(address) || answer instanceof Unreadable
+                    ? obstacle(address, answer)
+                    : "";
             if (!obstacle.isEmpty()) {
                 obstacles.add(address + " (" + obstacle + ")");
             }
@@ -103,9 +102,11 @@ record ClusterDiscoveryResponses(
             return "a member of the cluster \"" + member.configuration().clusterName() + "\" with the id "
                     + Long.toHexString(member.clusterId()) + " and the members " + member.peers();
         }
-        if (!(answer instanceof Empty empty)) {
-            return "a member of a release of Coracle below level 10: stop all members, and upgrade them first";
+        if (answer instanceof Unreadable unreadable) {
+            return "its response cannot be decoded, " + unreadable.reason()
+                    + ". If it runs release 9 of Coracle or earlier, upgrade it first";
         }
+        Empty empty = (Empty) answer;
         if (!empty.address().equals(address)) {
             return "the process there advertises " + empty.address() + ", which must be spelled as in the list";
         }

@@ -135,8 +135,8 @@ public final class InitialMemberIdCheck {
         pendingCalls--;
         if (error == null) {
             // Check the responder's ID, because a stale host name may resolve to a different member, whose confirmation
-            // would then be counted twice. Older versions send no ID.
-            if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
+            // would then be counted twice.
+            if (reply.length >= Long.BYTES && ByteBuffer.wrap(reply).getLong() == member.id()) {
                 boolean hasLevel = reply.length >= Long.BYTES + Integer.BYTES;
                 lowestLevel =
                         Math.min(lowestLevel, hasLevel ? ByteBuffer.wrap(reply).getInt(Long.BYTES) : 0);

@@ -211,10 +211,12 @@ public final class GroupRpcDispatcher {
     }
 
     private void snapshot(long deadlineNanos, Responder responder) {
-        snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // Clients of 07dee10f take a response without the flag for that of an outdated snapshot.
-            responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
-        }));
+        snapshots.take(
+                deadlineNanos,
+                orRefusal(
+                        responder,
+                        snapshot -> responder.answer(
+                                new ByteWriter().int64(snapshot.index()).toByteArray())));
     }
 
     /**

@@ -1,7 +1,6 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
@@ -166,15 +165,11 @@ public final class SuccessorFinder {
         }
         byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos, leaderStops);
         return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
-                .thenApply(RpcClientUtils.decoding(address, this::readPriority))
+                .thenApply(RpcClientUtils.decoding(
+                        address, reply -> OptionalLong.of(new ByteReader(reply).int64("priority"))))
                 // A voter that runs raftify lacks the call, and qualifies.
                 .exceptionally(error -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
                         ? OptionalLong.of(priority())
                         : OptionalLong.empty());
-    }
-
-    private OptionalLong readPriority(byte[] response) throws MalformedException {
-        ByteReader in = new ByteReader(response);
-        return OptionalLong.of(in.hasMore() ? in.int64("priority") : priority());
     }
 }

@@ -2,9 +2,7 @@ package dev.coracle.internal.route;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.List;
@@ -178,19 +176,7 @@ final class StaleReadLocator implements LeaderLocator {
 
         @Override
         public void onRefusal(Failure failure) {
-            target.avoidedUntilNanos = sender.clock().nanoTime() + (isTooOld(failure) ? REFRESH_NANOS : DECLINED_NANOS);
+            target.avoidedUntilNanos = sender.clock().nanoTime() + DECLINED_NANOS;
         }
-
-        @Override
-        public Failure failureOf(Throwable error) {
-            Failure failure = RequestDestination.super.failureOf(error);
-            return isTooOld(failure) ? ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, failure.text()) : failure;
-        }
-    }
-
-    /** Returns whether a member cannot decode the request, because its release serves no stale queries. */
-    private static boolean isTooOld(Failure failure) {
-        return RpcClientUtils.isUnknownKind(CallKind.QUERY, failure.text())
-                || RpcClientUtils.isUnknownKind(CallKind.RESULT_SHAPE, failure.text());
     }
 }

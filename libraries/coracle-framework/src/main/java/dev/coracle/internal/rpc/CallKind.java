@@ -65,7 +65,7 @@ public enum CallKind {
     /** Replicates a command and also returns its log index. */
     PROPOSE_WITH_INDEX(18, Role.CLIENT, Purpose.COMMAND),
 
-    /** Waits until the receiver has applied the log up to a given index. The response is its priority as a leader, or empty from 07dee10f. */
+    /** Waits until the receiver has applied the log up to a given index. The response is its priority as a leader. */
     AWAIT_APPLIED(19, Role.CLIENT, Purpose.PRECONDITION),
 
     /** Runs a query on the leader's state machine. */
@@ -144,11 +144,7 @@ public enum CallKind {
     /** Returns the cluster's list of groups and their metadata, after a linearizable read. */
     CATALOGUE(75, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /**
-     * Works like {@link #BACKUP} for a hosted group, whose name comes first in the request. The response is empty if
-     * the receiver does not run the group. Only clients of 07dee10f and ae09dae9 send it.
-     */
-    GROUP_BACKUP(76, Role.ADMINISTRATOR, Purpose.OPERATION),
+    // The number 76 is retired, and must not be reused.
 
     /** Performs one step of taking a consistent backup of several groups. See {@code ConsistentBackupRequest}. */
     GROUP_CUT(77, Role.ADMINISTRATOR, Purpose.OPERATION),

@@ -1,6 +1,5 @@
 package dev.coracle.internal.rpc;
 
-import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.world.Caller;
@@ -104,14 +103,6 @@ public final class RpcClientUtils {
 
     public static boolean is(CallException.Kind kind, @Nullable Throwable error) {
         return error != null && cause(error) instanceof CallException call && call.kind() == kind;
-    }
-
-    /**
-     * Returns whether an error message shows that the receiver's version does not support this RPC type. Assumes that
-     * the request was well-formed.
-     */
-    public static boolean isUnknownKind(CallKind kind, String refusal) {
-        return ProtocolErrorPhrase.UNREADABLE_CALL.isIn(refusal, kind.number());
     }
 
     public static boolean isOtherCluster(Throwable error) {

@@ -11,11 +11,9 @@ import dev.coracle.transport.grpc.internal.spi.Handshake;
  * A version, which describes either the formats that a member can read, or the formats that a command requires every
  * member to read.
  *
- * <p>The old Coracle release built from commit 86047c16 has no separate flag for disk-based state machines. It encodes
- * "level 3, on disk" as level 4, and would take every higher level to mean "on disk" too. Level 4 is therefore skipped,
- * and this class has two encodings. A member reports its own version in an encoding that begins with fields that the
- * old release can read. The cluster's minimum version uses an encoding that the old release cannot read from level 5
- * on. This is safe because such a minimum is set only after the old release has left the cluster.
+ * <p>The formats of level 3 have no separate flag for disk-based state machines, and encode "level 3, on disk" as 4.
+ * Level 4 is therefore skipped, and this class has two encodings. A member's own version begins with the fields of
+ * level 3, and its real level follows later. The cluster's minimum version has a separate flag from level 5 on.
  *
  * @param level Coracle's format version, which increases with each release that adds a format, and is never 4
  * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
@@ -23,9 +21,6 @@ import dev.coracle.transport.grpc.internal.spi.Handshake;
  */
 public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
-
-    /** The highest level whose members cannot report their version. */
-    public static final int SECOND_LEVEL = 2;
 
     /**
      * The first level at which members report their version to each other. It is also the lowest level that a cluster
@@ -69,10 +64,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
-    /** The minimum version for all formats that release ead0210e cannot read. */
+    /** The minimum version for converted events, indexes, suspended tasks and rehearsals. */
     public static final CompatibilityVersion LEVEL_10 = new CompatibilityVersion(10, false, 0);
 
-    /** The minimum version for all formats and replicated rules that release 68db01a5 lacks. */
+    /** The minimum version for logged outcomes, and the other formats and replicated rules of release 11. */
     public static final CompatibilityVersion LEVEL_11 = new CompatibilityVersion(11, false, 0);
 
     /**
@@ -132,8 +127,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from level 5 on. The old
-     * release built from commit 86047c16 cannot read that encoding.
+     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from level 5 on.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
@@ -148,7 +142,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns the level in the encoding of the old release built from commit 86047c16. That release knows only levels 1
+     * Returns the level in the encoding of level 3, which has only the levels 1
      * to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
      * otherwise the level capped at 3.
      */
@@ -175,17 +169,16 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Writes the first part of a member's version report, in an encoding that even the old release built from commit
-     * 86047c16 can read. {@link #writeLevel} writes the second part.
+     * Writes the first part of a member's version report, in the encoding of level 3.
+     * {@link #writeLevel} writes the second part.
      */
     public ByteWriter writeStated(ByteWriter out) {
         return out.int32(statedNumber()).int32(application);
     }
 
     /**
-     * Writes the actual format level and the {@code onDisk} flag, which {@link #writeStated} cannot fully express. The
-     * old release built from commit 86047c16 does not know these fields. They must therefore follow all fields that it
-     * reads, so that it ignores them as trailing data.
+     * Writes the actual format level and the {@code onDisk} flag, which {@link #writeStated} cannot fully express. These
+     * fields follow all those that a message has at level 3.
      */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);

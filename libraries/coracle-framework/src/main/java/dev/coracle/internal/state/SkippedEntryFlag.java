@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
  * in the entry's context field, after the timestamp if there is one.
  *
  * <p>The flag is part of the entry, so backups contain it, and so do the logs of members that were never configured to
- * skip the entry. Only Coracle's native protocol uses the flag. Older releases, up to commit 4d560711, preserve the
- * flag but ignore it.
+ * skip the entry. Only Coracle's native protocol uses the flag.
  */
 public final class SkippedEntryFlag {
     private static final byte FLAG = 'S';

@@ -18,6 +18,7 @@ import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -54,7 +55,7 @@ class BootstrapDiscoveryTest {
         worker.close();
     }
 
-    /** @param script the reply by address and round, counted from 1; null for the refusal of a member below level 10 */
+    /** @param script the reply by address and round, counted from 1; null for a refusal */
     private Outcome search(BiFunction<String, Integer, byte[]> script) throws Exception {
         MemberConfiguration<String, Long, Journal> settings =
                 new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64());
@@ -151,7 +152,7 @@ class BootstrapDiscoveryTest {
     }
 
     @Test
-    void neitherAStrangerNorAMemberBelowLevel10IsJoined() throws Exception {
+    void neitherAStrangerNorAProcessThatRefusesTheProbeIsJoined() throws Exception {
         List<String> others = List.of("x:1");
         byte[] stranger = new BootstrapProbeResult.InCluster(
                         new Configuration("default", others), 78, others, List.of(), List.of(), 0, false, 0)
@@ -160,31 +161,40 @@ class BootstrapDiscoveryTest {
                 .isEqualTo(new Outcome.Join(List.of(B)));
     }
 
-    /** Pods of different versions ask each other during an upgrade. */
     @Test
-    void theFirstFormatOfTheAnswersIsRead() throws Exception {
+    void anUnreadableResponseBlocksABootstrapFromAnyAddress() {
+        byte[] truncated = Arrays.copyOf(member(CLUSTER, 1), 20);
+        Caller caller = new Caller() {
+            @Override
+            public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+                return CompletableFuture.completedFuture(truncated);
+            }
+
+            @Override
+            public void close() {}
+        };
+        var answers = Map.of(
+                "later:1", BootstrapProbeResult.ask(caller, "later:1", false).join());
+        var own = new BootstrapProbeResult.Empty(configuration, self, 1, "", 11);
+
+        assertThat(new ClusterDiscoveryResponses(own, 0, 0, answers).obstacles(List.of()))
+                .singleElement()
+                .asString()
+                .startsWith("later:1 (its response cannot be decoded");
+    }
+
+    @Test
+    void theResponsesToAProbeKeepTheirBytes() throws Exception {
         Configuration given = new Configuration("n", List.of(B));
         assertThat(BootstrapProbeResult.decode(HexFormat.of()
                         .parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
                 .isEqualTo(new BootstrapProbeResult.Empty(given, C, 7, "x", 0));
-        assertThat(BootstrapProbeResult.decode(HexFormat.of()
-                        .parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31"
-                                + "0000000100000003623a310000000000000007")))
-                .isEqualTo(new BootstrapProbeResult.InCluster(
-                        given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of(), 0, false, 0));
-    }
 
-    @Test
-    void laterFieldsFollowTheFounders() throws Exception {
-        Configuration given = new Configuration("n", List.of(B));
-        String older =
-                "02000000016e0000000100000003623a31000000000000004d0000000000000000" + "000000010000000000000004";
-        assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(older)))
-                .isEqualTo(new BootstrapProbeResult.InCluster(
-                        given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false, 0));
-
-        String reply = older + "0000000000000009" + "01" + "0000000b";
-        var member = new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 9, true, 11);
+        String reply = "02000000016e0000000100000003623a31000000000000004d" + "00000000"
+                + "0000000100000003623a310000000000000007" + "000000010000000000000004" + "0000000000000009" + "01"
+                + "0000000b";
+        var member = new BootstrapProbeResult.InCluster(
+                given, CLUSTER, List.of(), List.of(new Founder(B, 7)), List.of(4L), 9, true, 11);
         assertThat(HexFormat.of().formatHex(member.encode())).isEqualTo(reply);
         assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(reply + "ff")))
                 .isEqualTo(member);

@@ -250,21 +250,7 @@ class RemoteRequestRouterTest {
     }
 
     @Test
-    void anOlderLeaderIsOfferedATermOnlyOnce() {
-        follow(1, 7);
-        query();
-        refuseLastCall("request of kind 26: kind: 26 is not known here");
-        query();
-        assertThat(kinds()).containsExactly(26, 20, 20);
-
-        follow(1, 8);
-        query();
-        assertThat(kinds()).containsExactly(26, 20, 20, 26);
-        assertThat(failures).isEmpty();
-    }
-
-    @Test
-    void anotherRefusalFailsOnlyItsQuery() {
+    void aRefusalFailsOnlyItsQuery() {
         follow(1, 7);
         query();
         refuseLastCall("the response is too large");

@@ -49,7 +49,6 @@ class CallKindTest {
             73 RESTART_REPLICA administrator essential
             74 REMOVE_LOST administrator essential members
             75 CATALOGUE administrator essential
-            76 GROUP_BACKUP administrator essential
             77 GROUP_CUT administrator essential
             127 LAST_BACKUP administrator essential
             80 PROPOSE_WITH_KEY client command state settled
@@ -87,7 +86,7 @@ class CallKindTest {
         for (CallKind kind : CallKind.values()) {
             assertThat(CallKind.of(kind.number())).isSameAs(kind);
         }
-        assertThat(Stream.of(Integer.MIN_VALUE, -1, 39, Integer.MAX_VALUE).map(CallKind::of))
+        assertThat(Stream.of(Integer.MIN_VALUE, -1, 39, 76, Integer.MAX_VALUE).map(CallKind::of))
                 .containsOnly(CallKind.UNKNOWN);
     }
 

@@ -69,11 +69,12 @@ public final class Released {
 
     /**
      * Returns the folder with the jars that run beside this build. CI builds the newest release, and names its jars in the
-     * property {@code coracle.release.jars}. Without that property, the result is that of {@link #newestStored}.
+     * property {@code coracle.release.jars}. Without that property, the test is skipped.
      */
     public static List<Path> newest() throws IOException {
         String jars = System.getProperty("coracle.release.jars");
-        return jars == null ? newestStored() : List.of(Path.of(jars));
+        assumeTrue(jars != null, "run by .ci/run long, which builds the newest release");
+        return List.of(Path.of(jars));
     }
 
     /** Returns the newest release whose jars are stored with its data. */

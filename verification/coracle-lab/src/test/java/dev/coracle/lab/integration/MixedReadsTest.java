@@ -27,9 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MixedReadsTest {
     static List<Arguments> releases() throws IOException {
-        // A leader of ae09dae9 lacks the call for a follower's queries.
-        return Stream.concat(Released.newestStored().stream(), Released.newest().stream())
-                .distinct()
+        return Released.newest().stream()
                 .flatMap(version -> Stream.of(Arguments.of(version, false), Arguments.of(version, true)))
                 .toList();
     }

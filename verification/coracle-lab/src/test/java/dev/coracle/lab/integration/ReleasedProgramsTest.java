@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class ReleasedProgramsTest {
     @ParameterizedTest
-    @MethodSource("dev.coracle.server.testing.Released#newest")
+    @MethodSource("dev.coracle.server.testing.Released#newestStored")
     @NeedsReleases
     void aProgramCompiledAgainstTheReleaseRunsOnThisBuild(Path version, @TempDir Path folder) throws Exception {
         String classPath;

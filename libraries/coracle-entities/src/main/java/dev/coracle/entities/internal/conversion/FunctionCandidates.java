@@ -8,7 +8,7 @@ import java.util.List;
 public record FunctionCandidates(List<ValueMigration> functions) {
     /**
      * Returns the key of the function that was deployed first. If the schemas do not show that, returns the function
-     * that release ead0210e has applied, which is the first one with the fewest fields.
+     * that a history without notes implies, which is the first one with the fewest fields.
      */
     public String earliestIn(List<ValueSchema> deployed) {
         Comparator<ValueMigration> byAge = Comparator.comparingInt(function -> deployed.stream()

@@ -86,7 +86,8 @@ public final class MergedTypesCheck {
             return true;
         }
         List<SchemaTypeNode> alternatives = type.converter().alternativeInputs(type.from(), type.to());
-        // Release ead0210e accepted merges without revisions, so their backups are refused only for an actual conflict.
+        // Stored histories may contain merges without revisions, so their backups are refused only for an actual
+        // conflict.
         if (!type.to().isRevised()) {
             boolean mayBeMergedEarlier = mayBeBackup && type.from().hasSameStructure(other.from());
             return sharesFunctions

@@ -225,8 +225,8 @@ final class MigrationInference {
     }
 
     /**
-     * Returns true if a path starts at the same version of the type as another path, or at an earlier one. Release
-     * ead0210e took the input with the fewest fields, so that choice must agree with the order of the declarations.
+     * Returns true if a path starts at the same version of the type as another path, or at an earlier one. A history
+     * without notes implies the input with the fewest fields, so that choice must agree with the order of the declarations.
      */
     private boolean precedes(List<ValueMigration> path, List<ValueMigration> other) {
         boolean isDeclaredFirst = migrations.indexOf(path.get(0)) < migrations.indexOf(other.get(0));

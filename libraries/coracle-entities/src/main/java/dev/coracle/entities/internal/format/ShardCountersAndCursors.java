@@ -51,8 +51,7 @@ public record ShardCountersAndCursors(
      * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are
      * blocked while they wait behind a failed message, and only the oldest ones are counted.
      *
-     * <p>Do not change this rule. An earlier Coracle release (commit 9e2ff4b3) uses it too, and a leader running that
-     * release would then compute a wrong inbox size.
+     * <p>Do not change this rule. The stored values of {@code takenBytes} were computed with it.
      */
     public static final int LINE_PREFIX = 1000;
 
@@ -86,16 +85,15 @@ public record ShardCountersAndCursors(
      * and then runs the marked timer or message at the start of its next batch. If a later leader still finds the
      * marker, that timer or message may have crashed the earlier leader.
      *
-     * @param ifUnfinished the record that an earlier Coracle release (commit 9e2ff4b3) stores if it finds this marker
+     * @param ifUnfinished a suspicion, which only keeps the stored layout of the marker
      */
     public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
 
     /**
      * Records that the commands of one class are paused.
      *
-     * <p>An earlier Coracle release (commit 9e2ff4b3) also uses this record for a suspicion, which says that a command
-     * class may have crashed leaders. The current version discards suspicions. A pause is encoded as a suspicion with a
-     * very high crash count, so that the earlier release can read automatic pauses.
+     * <p>Data below level 9 also uses this record for a suspicion, which says that a command class may have crashed
+     * leaders. Suspicions are discarded. A pause is encoded as a suspicion with a very high crash count.
      *
      * @param endedLeaders for a pause, {@code PAUSED_AUTOMATICALLY} or {@code PAUSED_BY_OPERATOR}; for a suspicion, the
      *     number of crashed leaders

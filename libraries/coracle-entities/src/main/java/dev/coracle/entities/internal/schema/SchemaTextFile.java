@@ -27,7 +27,7 @@ public final class SchemaTextFile {
     private static final String HEADER = "# The stored schemas and declarations of an entity type."
             + " TestEntities.checkSchema updates this file; commit it.\n";
 
-    /** A file with this header may be from release ead0210e, which did not record the deployed declarations. */
+    /** A file with this header may lack the deployed declarations. */
     private static final String FORMER_HEADER =
             "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.\n";
 

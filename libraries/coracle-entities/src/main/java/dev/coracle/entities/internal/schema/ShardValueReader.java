@@ -45,7 +45,7 @@ public final class ShardValueReader {
         this.recorded = recorded;
         acceptedRenames = SchemaNotes.renamesOf(recorded.history.entries());
         if (recorded.history.current() == recorded.own.id) {
-            // Release ead0210e accepted renames without noting them.
+            // A history without notes does not list its accepted renames.
             recorded.history.entries().stream()
                     .filter(Entry::isLive)
                     .map(recorded::conversionOf)

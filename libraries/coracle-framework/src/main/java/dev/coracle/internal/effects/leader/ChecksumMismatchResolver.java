@@ -57,18 +57,8 @@ public final class ChecksumMismatchResolver {
      * @param withholds whether the voter currently has an unresolved mismatch
      */
     record Answer(long agreesAfter, boolean withholds) {
-        /**
-         * Encodes this response. For compatibility with older members (level 8), the encoding also has an application
-         * version and an uptime. The uptime is always sent as 0, because a higher value could make such an older member
-         * stop itself.
-         */
-        byte[] encode(int applicationVersion) {
-            return new ByteWriter()
-                    .int64(agreesAfter)
-                    .bool(withholds)
-                    .int32(applicationVersion)
-                    .int64(0)
-                    .toByteArray();
+        byte[] encode() {
+            return new ByteWriter().int64(agreesAfter).bool(withholds).toByteArray();
         }
 
         static Answer decode(byte[] response) throws MalformedException {
@@ -129,7 +119,7 @@ public final class ChecksumMismatchResolver {
         Mismatch mismatch = detector.mismatch();
         long agreesAfter =
                 mismatch == null ? detector.agreed().after() : mismatch.latest().last();
-        return new Answer(agreesAfter, withholdsEffects()).encode(detector.ownVersion());
+        return new Answer(agreesAfter, withholdsEffects()).encode();
     }
 
     public boolean withholdsEffects() {

@@ -194,10 +194,6 @@ public final class EffectDivergenceDetector {
         return Objects.requireNonNullElse(agreed, ChecksumVerificationProgressFile.Range.EMPTY);
     }
 
-    public int ownVersion() {
-        return ownVersion;
-    }
-
     public @Nullable Mismatch mismatch() {
         return mismatch;
     }

@@ -57,7 +57,7 @@ public record GroupCatalogueState(
 
     /**
      * The encoding version that adds per-group replica placement and the flag that pauses replica moves. It is written
-     * only if these features are in use, because the older release built from commit a5da3a54 cannot read it.
+     * only if these features are in use, because it needs level 7.
      */
     private static final int WITH_ASSIGNMENTS = 2;
 

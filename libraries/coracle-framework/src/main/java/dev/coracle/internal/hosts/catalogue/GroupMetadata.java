@@ -180,7 +180,7 @@ public record GroupMetadata(
 
     /**
      * Returns a copy of this record to send to clients. The copy omits {@code assignment}, {@code created} and
-     * {@code seed}. No client needs these fields, and older clients (built from commit a5da3a54) cannot decode them.
+     * {@code seed}. No client needs these fields.
      */
     public GroupMetadata forClients() {
         return new GroupMetadata(id, name, traits, clusterId, firstMembers, additions, replicas);

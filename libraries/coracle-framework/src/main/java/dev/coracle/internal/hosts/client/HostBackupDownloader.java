@@ -6,9 +6,9 @@ import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.hosts.backup.BackupGroupFilter;
 import dev.coracle.internal.hosts.backup.BackupSourceClient;
+import dev.coracle.internal.hosts.backup.CatalogueRpcCodec;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
 import dev.coracle.internal.hosts.backup.ConsistentBackupWriter;
-import dev.coracle.internal.hosts.backup.GroupCatalogueResponse;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
@@ -60,10 +60,10 @@ public final class HostBackupDownloader {
     public HostBackupDownloader(MemberAdminClient calls, long number) throws IOException {
         this.number = number;
         this.calls = calls;
-        catalogue = read().catalogue();
+        catalogue = read();
     }
 
-    private GroupCatalogueResponse read() throws IOException {
+    private GroupCatalogueState read() throws IOException {
         Duration timeout = calls.timeout();
         MembersReply found = await("finding a host", calls.run(timeout, calls::find));
         addresses.clear();
@@ -90,9 +90,9 @@ public final class HostBackupDownloader {
         }
     }
 
-    private GroupCatalogueResponse acceptUnconfirmed(GroupCatalogueState latest) {
+    private GroupCatalogueState acceptUnconfirmed(GroupCatalogueState latest) {
         unconfirmed = true;
-        return new GroupCatalogueResponse(latest);
+        return latest;
     }
 
     /** Returns warnings about the backup that was written, one sentence per element. */
@@ -102,15 +102,16 @@ public final class HostBackupDownloader {
                 : List.of();
     }
 
-    private GroupCatalogueResponse readConfirmed(MembersReply found) throws IOException {
+    private GroupCatalogueState readConfirmed(MembersReply found) throws IOException {
         Duration timeout = calls.timeout();
-        byte[] request = GroupCatalogueResponse.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        byte[] request = CatalogueRpcCodec.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
         return await(
                 "reading the list of groups",
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                                .thenApply(RpcClientUtils.decoding(found.address(), GroupCatalogueResponse::decode))));
+                                .thenApply(
+                                        RpcClientUtils.decoding(found.address(), CatalogueRpcCodec::decodeResponse))));
     }
 
     /**
@@ -171,7 +172,7 @@ public final class HostBackupDownloader {
 
         @Override
         public GroupCatalogueState readCatalogue() throws IOException {
-            return read().catalogue();
+            return read();
         }
 
         @Override

@@ -26,7 +26,6 @@ import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import dev.coracle.internal.world.World;
@@ -285,20 +284,13 @@ public final class OnlineRestoreClient {
 
     private void sendSchema(GroupRestorePlan plan, String type, WriterSchema schema) throws IOException {
         if (schema.hasCodecs()) {
-            try {
-                call(
-                        plan.host(),
-                        RestoreStep.SCHEMA
-                                .to(plan.host())
-                                .int64(plan.seed().key())
-                                .text(type)
-                                .rest(schema.withAccepted(acceptedShapes).encode()));
-            } catch (IOException e) {
-                // A host of an older release does not know the step, and checks nothing.
-                if (!RpcClientUtils.isUnknownKind(CallKind.RESTORE, String.valueOf(e.getMessage()))) {
-                    throw e;
-                }
-            }
+            call(
+                    plan.host(),
+                    RestoreStep.SCHEMA
+                            .to(plan.host())
+                            .int64(plan.seed().key())
+                            .text(type)
+                            .rest(schema.withAccepted(acceptedShapes).encode()));
         }
     }
 

@@ -209,8 +209,7 @@ public final class ReplicaPlacementCoordinator {
 
     /**
      * Removes the host {@code replaced} from the cluster once it has no replicas left. {@code joiner} is the new host
-     * that replaces it. The leader calls this method because an older joiner (built from commit a5da3a54) does not
-     * request the removal itself.
+     * that replaces it. The leader calls this method, so that the removal does not depend on the joiner.
      */
     void removeWhenReleased(long joiner, long replaced) {
         resources.worker.execute(succession(joiner, replaced)::watch);

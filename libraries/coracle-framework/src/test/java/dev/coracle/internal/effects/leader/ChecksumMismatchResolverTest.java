@@ -8,12 +8,13 @@ import org.junit.jupiter.api.Test;
 
 class ChecksumMismatchResolverTest {
     @Test
-    void anAnswerKeepsTheLayoutOfLevel8() throws MalformedException {
-        String head = "000000000000000a" + "01" + "00000002";
+    void anAnswerKeepsItsBytesAndTrailingOnesAreIgnored() throws MalformedException {
+        String head = "000000000000000a" + "01";
         ChecksumMismatchResolver.Answer answer = new ChecksumMismatchResolver.Answer(10, true);
 
-        assertThat(HexFormat.of().formatHex(answer.encode(2))).isEqualTo(head + "0000000000000000");
-        assertThat(ChecksumMismatchResolver.Answer.decode(HexFormat.of().parseHex(head + "0000000000000064")))
+        assertThat(HexFormat.of().formatHex(answer.encode())).isEqualTo(head);
+        assertThat(ChecksumMismatchResolver.Answer.decode(
+                        HexFormat.of().parseHex(head + "00000002" + "0000000000000064")))
                 .isEqualTo(answer);
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * The form of a map's schema that the leader may delete while the map is empty.
  *
- * <p>It lists the codec twice, the second time without fields. Clients of 68db01a5 assume that a schema is never
+ * <p>It lists the codec twice, the second time without fields. Clients of release 10 assume that a schema is never
  * deleted, and this form keeps them safe. They compare their records with the first entry, but the second seems to lack
  * their fields. Their readers therefore keep comparing, and their writers rewrite the schema in a permanent form.
  */

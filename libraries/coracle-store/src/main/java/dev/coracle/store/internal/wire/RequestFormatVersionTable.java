@@ -19,7 +19,7 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
  */
 final class RequestFormatVersionTable {
     /**
-     * The format level (format version) of the first Coracle release that included the store (commit 86047c16). Every
+     * The format level (format version) of the first Coracle release that included the store. Every
      * member supports this level, so its commands can always be sent.
      */
     static final int FIRST = 3;
