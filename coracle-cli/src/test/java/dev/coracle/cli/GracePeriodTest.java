@@ -19,7 +19,7 @@ class GracePeriodTest {
             Pattern.compile("(?m)^ +(?:stop_grace_period|terminationGracePeriodSeconds): (\\d+)s?$");
     private static final Pattern PRE_STOP = Pattern.compile("preStop:\\s+sleep: \\{seconds: ([1-9]\\d*)}");
 
-    /** Covers a leadership transfer, and the 5 s each for web requests, the state machine, a snapshot and callbacks. */
+    /** Covers a leadership transfer, and the 5 s each for web requests, a checkpoint, the state machine, a snapshot and callbacks. */
     private static final Duration CLOSE = Duration.ofSeconds(30);
 
     /** The default of {@code spring.lifecycle.timeout-per-shutdown-phase}. */

@@ -757,6 +757,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * election timeout at most. In-flight requests fail because the member has stopped; if they are already in the log,
      * their outcome is unknown.
      *
+     * <p>A {@link DiskStateMachine} with checkpoints then takes one, so that the next start replays no commands. That is
+     * abandoned after five seconds.
+     *
      * <p>This method waits up to five seconds for a running call to the state machine to return, and up to five seconds
      * for a snapshot that is being written. If the state machine is still busy after that, it cannot be used for a new
      * member until its call returns.

@@ -22,10 +22,12 @@ import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.hosts.status.HostStopEvaluator;
+import dev.coracle.internal.member.ClosingCheckpoints;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.process.ServerProcessComponents;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.status.MemberStatusRpc;
@@ -286,6 +288,13 @@ public final class RunningHost {
         root.settings().application.markClosing();
         BlockingWaitUtils.uninterruptibly(
                 threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
+        List<LeaderTaskContext> running = replicas.own().stream()
+                .flatMap(replica ->
+                        Optional.ofNullable(replica.running())
+                                .flatMap(RaftMemberComponents::checkpointContext)
+                                .stream())
+                .toList();
+        BlockingWaitUtils.uninterruptibly(threads, ClosingCheckpoints.take(resources, running));
         resources.close("it was closed");
     }
 }

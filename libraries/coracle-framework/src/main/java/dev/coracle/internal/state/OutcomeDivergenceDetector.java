@@ -81,6 +81,11 @@ public final class OutcomeDivergenceDetector {
         return isEnabled && level >= CompatibilityVersion.LEVEL_11.level();
     }
 
+    /** Returns whether a group has rules of its own, but a level that is too low to record their outcomes. */
+    boolean isUncheckedAt(int level) {
+        return isEnabled && !isActiveAt(level);
+    }
+
     /** Checks the record in an entry's context, if there is one. Called before the entry is applied. */
     void onEntry(long entryTerm, byte @Nullable [] context) {
         if (entryTerm != term) {

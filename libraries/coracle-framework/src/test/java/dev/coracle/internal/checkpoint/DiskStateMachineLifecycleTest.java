@@ -160,6 +160,7 @@ class DiskStateMachineLifecycleTest {
         FileJournal machine = new FileJournal();
         try (var raft = startWithTwoSegments(machine)) {
             raft.propose("three").join();
+            machine.checkpointFailure = new IOException("the close must leave a command to replay");
         }
         Files.writeString(root.resolve("a/state/leftover"), "");
         Files.createDirectories(root.resolve("a/checkpoints/0000000000000063-1.tmp/half"));
@@ -201,6 +202,8 @@ class DiskStateMachineLifecycleTest {
         try (var raft = startWithTwoSegments(new FileJournal())) {
             raft.backup(running);
             raft.propose("three").join();
+            raft.read(journal -> journal.checkpointFailure = new IOException("keep the entry in the log"))
+                    .join();
         }
         try (StoppedMember member = StoppedMember.open(root.resolve("a"))) {
             member.backup(stopped);

@@ -169,6 +169,20 @@ class OutcomeDivergenceDetectorTest {
     }
 
     @Test
+    void aClosingCheckpointIsDiscardedUnlessItsOutcomesAreChecked() throws Exception {
+        Member follower = new Member(10);
+        follower.deposit(1);
+        follower.apply(new EntryEnvelope.RequireVersion(CompatibilityVersion.CHECKPOINTS).encode());
+        assertThat(follower.state.beginClosingCheckpoint(1)).isTrue();
+        follower.state.snapshot(follower.applied()).writeTo(OutputStream.nullOutputStream());
+        assertThat(follower.state.contradiction()).contains("has not been checked");
+
+        follower.record(OutcomeRecord.APPLIED);
+
+        assertThat(follower.state.contradiction()).isNull();
+    }
+
+    @Test
     void aDifferingMemberWithholdsLaterResults() {
         Member member = new Member(10);
         member.deposit(1);
