@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.internal.checkpoint.ImportSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -41,6 +42,16 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * It must not change the state of a checkpoint.
      */
     void open(Path directory) throws Exception;
+
+    /**
+     * Copies existing data into an empty directory, which {@link RaftBuilder#importState} then passes to {@link #open}.
+     * The default copies all files of the directory {@code source}. Override this method to accept a single file, to
+     * convert the data, or to refuse files that {@code open} would ignore. It must neither change the source nor link to
+     * its files.
+     */
+    default void copyForImport(Path source, Path directory) throws Exception {
+        ImportSource.copy(source, directory);
+    }
 
     /**
      * Creates the directory {@code target} and writes a checkpoint to it, from which {@link #open} can restore the

@@ -63,6 +63,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     private boolean inTransaction;
 
+    /** The directory of the latest import, whose damage is that of the source, or null. */
+    private volatile @Nullable Path importDirectory;
+
     /**
      * The thread that is applying a command, or null. The field need not be volatile: a thread always sees its own
      * writes, and the monitor publishes the field together with the command's first change.
@@ -399,6 +402,14 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
+    /** Copies a closed database with its write-ahead log. Refuses a directory that has any other files. */
+    @Override
+    public void copyForImport(Path source, Path directory) throws Exception {
+        RocksDbImportCheck.requireOneDatabase(source);
+        DiskStateMachine.super.copyForImport(source, directory);
+        importDirectory = directory;
+    }
+
     @Override
     public final boolean neverChanges(String file) {
         return StateMachineDatabase.neverChanges(file);
@@ -520,7 +531,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return failure;
     }
 
-    private static String explain(Path directory, RocksDBException e) {
+    private String explain(Path directory, RocksDBException e) {
         String cause = " (" + e.getMessage() + "). ";
         if (RocksDbErrorClassifier.isMisuse(e)) {
             return "RocksDB in " + directory + " refuses a call or an option" + cause + "Correct the state machine";
@@ -531,6 +542,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         if (RocksDbErrorClassifier.isNewerFormat(e)) {
             return directory + " seems to be in the format of a newer RocksDB" + cause
                     + "Keep the files, and use the RocksDB that wrote them";
+        }
+        if (RocksDbErrorClassifier.isDamage(e) && directory.equals(importDirectory)) {
+            return "it is damaged" + cause + "Import the database of another replica";
         }
         if (RocksDbErrorClassifier.isDamage(e)) {
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"

@@ -21,6 +21,7 @@ import org.rocksdb.NativeComparatorWrapper;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.SkipListMemTableConfig;
+import org.rocksdb.WALRecoveryMode;
 
 /**
  * The RocksDB options of a state machine's database. This subclass records the comparator and the merge operator that
@@ -58,6 +59,9 @@ final class StateMachineDatabaseOptions extends Options {
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setAllowFAllocate(false)
+                // Only an imported database has a write-ahead log. RocksDB's default would drop all that follows
+                // damage.
+                .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 // Keep the manifest small, since every checkpoint copies it.
                 .setMaxManifestFileSize(MIB)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)

@@ -180,7 +180,7 @@ public record DirectoryTree(Disk disk, Path root) {
         }
     }
 
-    void delete() throws IOException {
+    public void delete() throws IOException {
         try {
             disk.delete(root);
         } catch (DirectoryNotEmptyException e) {

@@ -38,7 +38,7 @@ public final class StateMachineWorkingDirectory {
      * The name of an empty marker file next to the working directory. If the marker exists, Coracle may delete the
      * directory's contents. Otherwise the contents belong to the user.
      */
-    private static final String MARKER = NAME + ".disposable";
+    static final String MARKER = NAME + ".disposable";
 
     /** The parts of a data directory that must not be located inside the working directory. */
     private static final List<String> DURABLE_PARTS = List.of("lock", "wal", "log", "snap", CheckpointDirectories.NAME);

@@ -20,6 +20,8 @@ import java.util.concurrent.CompletionStage;
 @SuppressWarnings("NullAway.Init") // The member calls open first.
 public final class SqliteStateMachine
         implements InPlaceStateMachine<Sql.Request, Sql.Result>, QueryableStateMachine<Sql.Request, Sql.Result> {
+    private static final String FILE_NAME = "database.sqlite";
+
     /** The directories of all open databases in this process. */
     private static final List<Path> DIRECTORIES = new ArrayList<>();
 
@@ -31,10 +33,15 @@ public final class SqliteStateMachine
     @Override
     public void open(Path directory) throws SQLException {
         this.directory = directory;
-        file = directory.resolve("database.sqlite");
+        file = directory.resolve(FILE_NAME);
         writer = new SqliteWriter(file);
         readers = new SqliteReaders(file, writer);
         offerForTemporaryFiles(directory, true);
+    }
+
+    @Override
+    public void copyForImport(Path source, Path directory) throws IOException, SQLException {
+        SqliteImport.copyAndCheck(source, directory.resolve(FILE_NAME));
     }
 
     /**

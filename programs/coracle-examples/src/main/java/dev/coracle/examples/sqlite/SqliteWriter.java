@@ -29,7 +29,7 @@ final class SqliteWriter implements AutoCloseable {
             SELECT format('a row of %s would refer to a missing row of %s. Nothing cascades in a migration or with \
             DROP TABLE, so change that row too. To rebuild a table, rename the new one, not the old one',
             "table", parent) FROM pragma_foreign_key_check ORDER BY 1""";
-    private static final String BAD_SEQUENCE = """
+    static final String BAD_SEQUENCE = """
             SELECT 'sqlite_sequence must only hold integers below 2^62' FROM sqlite_sequence
             WHERE typeof(seq) <> 'integer' OR max(seq, rowid) >= 1 << 62""";
     private static final String REPEATED_NAME = """

@@ -1,0 +1,278 @@
+package dev.coracle.rocksdb;
+
+import static dev.coracle.rocksdb.Table.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupRestore;
+import dev.coracle.GroupType;
+import dev.coracle.HostClient;
+import dev.coracle.Raft;
+import dev.coracle.RaftHost;
+import dev.coracle.StoppedHost;
+import dev.coracle.StoppedMember;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Publisher;
+import dev.coracle.effects.Topic;
+import dev.coracle.testsupport.Await;
+import dev.coracle.testsupport.Jvm;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+
+@Tag("slow")
+@Timeout(180)
+class RocksDbImportTest {
+    private static final int ROWS = 2_000;
+    private static final Topic<String> ADDED = Topic.of("added", Codec.utf8());
+    private static final GroupType<String, Long, Names> TYPE =
+            GroupType.of("names", group -> new Names(), Codec.utf8(), Codec.int64());
+
+    /** Adds each command as a row, and returns the number of rows. */
+    private static final class Names extends RocksDbStateMachine<String, Long> {
+        @Override
+        public Long apply(String name) {
+            put(bytes(name), new byte[0]);
+            return count();
+        }
+
+        long count() {
+            long[] rows = {0};
+            scan(new byte[0], (key, value) -> ++rows[0] > 0);
+            return rows[0];
+        }
+    }
+
+    private static final class Announced extends RocksDbStateMachine<String, Long>
+            implements ActiveStateMachine<String, Long> {
+        @Override
+        public Long apply(String name, Effects<String> effects) {
+            effects.emit(ADDED, name);
+            return 0L;
+        }
+    }
+
+    /** Keeps a database open until its input ends. */
+    static final class Holder {
+        public static void main(String[] arguments) throws Exception {
+            try (RocksDB db = RocksDB.open(arguments[0])) {
+                System.out.println(db.getName());
+                System.in.readAllBytes();
+            }
+        }
+    }
+
+    @TempDir
+    private Path source;
+
+    @TempDir
+    private Path root;
+
+    private Path backup;
+
+    @BeforeEach
+    void loadLibrary() throws Exception {
+        RocksDbLibraryLoader.load();
+        backup = root.resolve("import.backup");
+    }
+
+    /** Leaves half of the rows in the write-ahead log. */
+    private void writeSource(UnaryOperator<Options> configure) throws Exception {
+        try (Options options = new Options().setCreateIfMissing(true);
+                RocksDB db = RocksDB.open(configure.apply(options), source.toString());
+                FlushOptions flush = new FlushOptions()) {
+            for (int row = 1; row <= ROWS; row++) {
+                db.put(bytes("row " + row), new byte[100]);
+                if (row == ROWS / 2) {
+                    db.flush(flush);
+                }
+            }
+        }
+    }
+
+    private void importState() throws IOException {
+        Raft.builder(new Names(), Codec.utf8(), Codec.int64()).importState(source, backup);
+    }
+
+    private void assertRefused(String reason) {
+        assertThatThrownBy(this::importState).isInstanceOf(IOException.class).hasMessageContaining(reason);
+        assertThat(backup).doesNotExist();
+    }
+
+    private void restore() throws Exception {
+        try (InputStream in = Files.newInputStream(backup)) {
+            StoppedMember.restore(in, root.resolve("a"));
+        }
+    }
+
+    private Map<Path, String> sourceFiles() throws IOException {
+        Map<Path, String> found = new TreeMap<>();
+        try (Stream<Path> files = Files.list(source)) {
+            for (Path file : files.toList()) {
+                found.put(file, Files.getLastModifiedTime(file) + " " + Arrays.hashCode(Files.readAllBytes(file)));
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void aMemberAndAJoinerHaveAllRowsAndTheSourceIsUnchanged() throws Exception {
+        writeSource(options -> options);
+        var before = sourceFiles();
+        importState();
+        restore();
+
+        assertThat(sourceFiles()).isEqualTo(before);
+        try (Members members = new Members(root)) {
+            var joiner = members.start("b", new Names(), members.start("a", new Names()));
+            assertThat(joiner.read(Names::count).join()).isEqualTo(ROWS);
+        }
+    }
+
+    @Test
+    void newAndRunningHostsTakeTheBackup() throws Exception {
+        writeSource(options -> options);
+        importState();
+        try (InputStream in = Files.newInputStream(backup)) {
+            StoppedHost.restore(root.resolve("a"), StoppedHost.Source.group("first", TYPE, in));
+        }
+
+        try (RaftHost host = Lengths.host(root.resolve("a")).type(TYPE).start();
+                HostClient client = HostClient.builder()
+                        .addresses(host.raftAddress())
+                        .requestTimeout(Await.TIMEOUT)
+                        .open();
+                InputStream in = Files.newInputStream(backup)) {
+            client.restore(GroupRestore.ofGroup("second", "names", in));
+
+            assertThat(host.client("first", TYPE).propose("new").join()).isEqualTo(ROWS + 1);
+            assertThat(host.client("second", TYPE).propose("new").join()).isEqualTo(ROWS + 1);
+        }
+    }
+
+    @Test
+    void eventsArePublishedAfterTheRelease() throws Exception {
+        writeSource(options -> options);
+        CompletableFuture<String> published = new CompletableFuture<>();
+        var builder = Raft.builder(new Announced(), Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(root.resolve("a"))
+                .requestTimeout(Await.TIMEOUT)
+                .publisher(
+                        ADDED,
+                        Publisher.blocking(
+                                events -> published.complete(events.get(0).value())));
+        builder.importState(source, backup);
+        restore();
+        try (StoppedMember member = StoppedMember.open(root.resolve("a"))) {
+            member.releasePublishers();
+        }
+
+        try (var raft = builder.start()) {
+            raft.propose("new").join();
+            assertThat(published.join()).isEqualTo("new");
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @SuppressWarnings("try") // The database only has to be open.
+    void aDatabaseThatThisProcessHasOpenIsRefused() throws Exception {
+        try (RocksDB db = RocksDB.open(source.toString())) {
+            assertRefused("is still open");
+        }
+    }
+
+    @Test
+    void aDatabaseThatAnotherProcessHasOpenIsRefused() throws Exception {
+        Process holder = new ProcessBuilder(Jvm.small().command(Holder.class, source.toString())).start();
+        try {
+            assertThat(holder.inputReader().lines().anyMatch(source.toString()::equals))
+                    .isTrue();
+            assertRefused("is still open");
+        } finally {
+            holder.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void anEmptyDatabaseAndOtherFilesAreRefused() throws Exception {
+        Path other = Files.writeString(source.resolve("users.db"), "data");
+        assertRefused("no RocksDB database");
+        RocksDB.open(source.toString()).close();
+        assertRefused("users.db is no file of RocksDB");
+        Files.delete(other);
+        assertRefused("found no data");
+    }
+
+    @Test
+    void aColumnFamilyMustBeDeclared() throws Exception {
+        try (RocksDB db = RocksDB.open(source.toString());
+                var family = db.createColumnFamily(new ColumnFamilyDescriptor(bytes("quotas")))) {
+            db.put(bytes("a"), bytes("b"));
+            db.put(family, bytes("a"), bytes("b"));
+        }
+        assertRefused("quotas");
+
+        class Quotas extends RocksDbStateMachine<String, Long> {
+            @Override
+            protected List<String> columnFamilies() {
+                return List.of("quotas");
+            }
+
+            @Override
+            public Long apply(String key) {
+                return (long) get("quotas", bytes(key))[0];
+            }
+        }
+        Raft.builder(new Quotas(), Codec.utf8(), Codec.int64()).importState(source, backup);
+        restore();
+        try (Members members = new Members(root)) {
+            assertThat(members.start("a", new Quotas()).propose("a").join()).isEqualTo('b');
+        }
+    }
+
+    @Test
+    void aWriteAheadLogInAnotherDirectoryIsNotLeftBehind() throws Exception {
+        writeSource(options -> options.setWalDir(root.resolve("wal").toString()));
+        assertRefused("its write-ahead log is in " + root.resolve("wal"));
+    }
+
+    @Test
+    void damageInTheWriteAheadLogOrATableIsRefused() throws Exception {
+        writeSource(options -> options);
+        for (String suffix : new String[] {".log", ".sst"}) {
+            Path file = sourceFiles().keySet().stream()
+                    .filter(path -> path.toString().endsWith(suffix))
+                    .findFirst()
+                    .orElseThrow();
+            byte[] intact = Files.readAllBytes(file);
+            byte[] damaged = intact.clone();
+            damaged[damaged.length / 2] ^= 1;
+            Files.write(file, damaged);
+            assertRefused("it is damaged");
+            Files.write(file, intact);
+        }
+    }
+}
