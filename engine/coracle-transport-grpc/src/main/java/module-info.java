@@ -27,6 +27,12 @@ module dev.coracle.transport.grpc {
             dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.endpoint to
             dev.coracle;
+    exports dev.coracle.transport.grpc.internal.libraries to
+            dev.coracle.etcd;
+    exports dev.coracle.transport.grpc.internal.optional to
+            dev.coracle;
+    exports dev.coracle.transport.grpc.internal.unary to
+            dev.coracle.etcd;
     exports dev.coracle.transport.grpc.internal.wire to
             dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.port to
@@ -39,4 +45,9 @@ module dev.coracle.transport.grpc {
     exports dev.coracle.transport.grpc.internal.tls to
             dev.coracle,
             dev.coracle.etcd;
+
+    uses dev.coracle.transport.grpc.internal.optional.GrpcSupport;
+
+    provides dev.coracle.transport.grpc.internal.optional.GrpcSupport with
+            dev.coracle.transport.grpc.internal.provider.GrpcProvider;
 }

@@ -37,9 +37,8 @@ module dev.coracle {
             dev.coracle.commands,
             dev.coracle.store;
     exports dev.coracle.internal.status to
+            dev.coracle.commands,
             dev.coracle.metrics;
-    exports dev.coracle.internal.tls to
-            dev.coracle.etcd;
     exports dev.coracle.internal.world to
             dev.coracle.junit,
             dev.coracle.store,

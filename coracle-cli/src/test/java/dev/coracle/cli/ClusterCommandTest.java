@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
+import dev.coracle.TlsFiles;
 import dev.coracle.testsupport.Keytool;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -113,16 +112,7 @@ class ClusterCommandTest {
         try (Raft<String, Long, Counter> raft = Raft.builder(new Counter(), Codec.utf8(), Codec.int64())
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(root.resolve("a"))
-                .tls(
-                        TlsServerCredentials.newBuilder()
-                                .keyManager(certificate.toFile(), key.toFile())
-                                .trustManager(certificate.toFile())
-                                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                                .build(),
-                        TlsChannelCredentials.newBuilder()
-                                .keyManager(certificate.toFile(), key.toFile())
-                                .trustManager(certificate.toFile())
-                                .build())
+                .tls(TlsFiles.of(certificate, key, certificate))
                 .start()) {
             raft.propose("one").join();
             String at = "--at=" + raft.raftAddress();

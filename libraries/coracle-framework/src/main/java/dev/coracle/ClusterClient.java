@@ -15,7 +15,7 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -50,7 +50,7 @@ public final class ClusterClient implements AutoCloseable {
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
-        private @Nullable ChannelCredentials credentials;
+        private @Nullable TlsCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private Duration requestTimeout = Duration.ofSeconds(10);
 
@@ -93,7 +93,7 @@ public final class ClusterClient implements AutoCloseable {
          * Sets the TLS credentials for connections to the members. They are required if the members use
          * {@link RaftBuilder#tls}.
          */
-        public Builder tls(ChannelCredentials value) {
+        public Builder tls(TlsCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }
@@ -191,7 +191,7 @@ public final class ClusterClient implements AutoCloseable {
      *     responds
      * @throws IllegalArgumentException if the list is empty or an address is invalid
      */
-    public static ClusterClient open(List<String> addresses, ChannelCredentials credentials) {
+    public static ClusterClient open(List<String> addresses, TlsCredentials credentials) {
         return builder().addresses(addresses).tls(credentials).open();
     }
 

@@ -28,7 +28,7 @@ import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.settings.PendingBytesDefault;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ public final class HostClient implements AutoCloseable {
     public static final class Builder {
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
-        private @Nullable ChannelCredentials credentials;
+        private @Nullable TlsCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private @Nullable RequestObserver requestObserver;
         private Duration requestTimeout = Duration.ofSeconds(5);
@@ -124,7 +124,7 @@ public final class HostClient implements AutoCloseable {
         }
 
         /** Sets the TLS credentials for connections to the hosts. They are required if the hosts use TLS. */
-        public Builder tls(ChannelCredentials value) {
+        public Builder tls(TlsCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }

@@ -31,8 +31,8 @@ import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.ByteBudget;
-import io.grpc.ChannelCredentials;
 import java.io.IOException;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private final List<String> addresses = new ArrayList<>();
         private String clusterName = "";
         private ClusterKind kind = ClusterKind.APPLICATION;
-        private @Nullable ChannelCredentials credentials;
+        private @Nullable TlsCredentials credentials;
         private @Nullable Executor callbackExecutor;
         private @Nullable RequestObserver requestObserver;
         private Duration requestTimeout = Duration.ofSeconds(5);
@@ -148,7 +148,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * Sets the TLS credentials for connections to the members. They are required if the members use
          * {@link RaftBuilder#tls}.
          */
-        public Builder<C, R> tls(ChannelCredentials value) {
+        public Builder<C, R> tls(TlsCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
         }

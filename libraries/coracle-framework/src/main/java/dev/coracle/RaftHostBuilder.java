@@ -17,8 +17,7 @@ import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -475,10 +474,10 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Enables TLS for all connections, using gRPC credentials. See
-     * {@link RaftBuilder#tls(ServerCredentials, ChannelCredentials)}.
+     * Enables mutual TLS for all connections, with the given credentials. See
+     * {@link RaftBuilder#tls(TlsCredentials, TlsCredentials)}.
      */
-    public RaftHostBuilder tls(ServerCredentials server, ChannelCredentials channel) {
+    public RaftHostBuilder tls(TlsCredentials server, TlsCredentials channel) {
         root.tls(server, channel);
         return this;
     }

@@ -6,8 +6,7 @@ import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.internal.world.SystemClockSource;
 import dev.coracle.internal.world.World;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -82,20 +81,20 @@ public final class TlsFiles {
     }
 
     /**
-     * Returns the gRPC credentials for incoming connections.
+     * Returns the credentials for incoming connections.
      *
      * @throws IllegalStateException if no certificate was configured
      */
-    public ServerCredentials server() {
+    public TlsCredentials server() {
         if (anonymous) {
             throw new IllegalStateException("tls: a member needs a certificate; call certificate(...) on the builder");
         }
-        return credentials.server();
+        return credentials.current(false);
     }
 
-    /** Returns the gRPC credentials for outgoing connections. */
-    public ChannelCredentials channel() {
-        return credentials.channel(false);
+    /** Returns the credentials for outgoing connections. */
+    public TlsCredentials channel() {
+        return credentials.current(false);
     }
 
     /** A builder for {@link TlsFiles}, which supports passwords and clients without a certificate. */

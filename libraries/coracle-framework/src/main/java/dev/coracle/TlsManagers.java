@@ -2,8 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.SystemClockSource;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -64,13 +63,13 @@ public final class TlsManagers {
                         + " must contain an " + type.getSimpleName() + ", as the JDK's factories create it"));
     }
 
-    /** Returns the gRPC credentials for incoming connections. */
-    public ServerCredentials server() {
-        return credentials.server();
+    /** Returns the credentials for incoming connections. */
+    public TlsCredentials server() {
+        return credentials.current(false);
     }
 
-    /** Returns the gRPC credentials for outgoing connections. */
-    public ChannelCredentials channel() {
-        return credentials.channel(false);
+    /** Returns the credentials for outgoing connections. */
+    public TlsCredentials channel() {
+        return credentials.current(false);
     }
 }

@@ -19,7 +19,7 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallException;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -165,7 +165,7 @@ class HostClientTest {
             }
 
             @Override
-            public Caller caller(ChannelCredentials credentials) {
+            public Caller caller(TlsCredentials credentials) {
                 return faulty(real.networks().caller(credentials), faults);
             }
         };
@@ -318,7 +318,7 @@ class HostClientTest {
                         .group("orders", SUM)
                         .tls(TlsFixtures.tls("member", authorities))
                         .certificateRoles(true));
-        ChannelCredentials credentials = TlsFixtures.tls("client").channel();
+        TlsCredentials credentials = TlsFixtures.tls("client").channel();
         HostClient client = open(builder().tls(credentials).open());
         RaftClient<Long, Long> orders = client.client("orders", SUM);
         assertThat(orders.propose(2L).join()).isEqualTo(2);

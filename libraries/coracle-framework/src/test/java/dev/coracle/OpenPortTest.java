@@ -5,14 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.testsupport.Ports;
-import io.grpc.ChoiceServerCredentials;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Path;
-import java.util.List;
-import javax.net.ssl.KeyManager;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,20 +34,10 @@ class OpenPortTest {
     }
 
     @Test
-    void credentialsThatAdmitAnyoneAreRefused() {
-        TlsServerCredentials mutual =
-                (TlsServerCredentials) TlsFiles.shared(TLS_FILE).server();
-        TlsServerCredentials.Builder oneWay = TlsServerCredentials.newBuilder()
-                .keyManager(mutual.getKeyManagers().toArray(KeyManager[]::new));
-        for (ServerCredentials credentials : List.of(
-                InsecureServerCredentials.create(),
-                oneWay.build(),
-                oneWay.clientAuth(TlsServerCredentials.ClientAuth.OPTIONAL).build())) {
-            assertRefused(member("0.0.0.0").tls(credentials, InsecureChannelCredentials.create())::start);
-        }
-        ServerCredentials choice = ChoiceServerCredentials.create(mutual, InsecureServerCredentials.create());
-        assertThatThrownBy(() -> member("0.0.0.0").tls(choice, InsecureChannelCredentials.create()))
-                .hasMessageContainingAll("ChoiceServerCredentials", "TlsFiles");
+    void missingCredentialsAreRefused() {
+        TlsCredentials credentials = TlsFiles.shared(TLS_FILE).server();
+        assertThatThrownBy(() -> member("127.0.0.1").tls(null, credentials)).hasMessage("server");
+        assertThatThrownBy(() -> member("127.0.0.1").tls(credentials, null)).hasMessage("channel");
     }
 
     @ParameterizedTest

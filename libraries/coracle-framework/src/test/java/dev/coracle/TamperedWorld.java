@@ -5,7 +5,7 @@ import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.CallException;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +38,7 @@ public final class TamperedWorld {
             }
 
             @Override
-            public Caller caller(@Nullable ChannelCredentials credentials) {
+            public Caller caller(@Nullable TlsCredentials credentials) {
                 return real.networks().caller(credentials);
             }
         };

@@ -15,8 +15,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.HostPort;
-import io.grpc.ChannelCredentials;
-import io.grpc.TlsChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -103,7 +102,7 @@ class TlsConnectionsTest {
                 .inMemory();
     }
 
-    private Caller caller(@Nullable ChannelCredentials credentials) {
+    private Caller caller(@Nullable TlsCredentials credentials) {
         return open(World.real().networks().caller(credentials));
     }
 
@@ -120,7 +119,7 @@ class TlsConnectionsTest {
     }
 
     private void assertRefused(
-            Raft<?, ?, ?> raft, @Nullable ChannelCredentials credentials, String atCaller, String atMember)
+            Raft<?, ?, ?> raft, @Nullable TlsCredentials credentials, String atCaller, String atMember)
             throws Exception {
         assertThat(failure(caller(credentials), raft)).contains(atCaller).hasLineCount(1);
         assertThat(closingLine()).startsWith("WARN").contains(atMember);
@@ -203,8 +202,8 @@ class TlsConnectionsTest {
     @Test
     void aCallerLeavesAMemberWhoseAuthorityItHasWithdrawn() throws Exception {
         var raft = open(member().tls(tls("member")).start());
-        var before = (TlsChannelCredentials) tls("member").channel();
-        var after = (TlsChannelCredentials) tls("member", fixture("other.pem")).channel();
+        var before = tls("member").channel();
+        var after = tls("member", fixture("other.pem")).channel();
         TlsManagers managers = TlsManagers.of(keys(before), trust(before));
         Caller caller = caller(managers.channel());
         assertThat(failure(caller, raft)).isEmpty();
@@ -404,16 +403,16 @@ class TlsConnectionsTest {
         assertThat(raft.status().warnings()).anyMatch(warning -> warning.contains("CN=expired expired at"));
     }
 
-    private static KeyManager[] keys(TlsChannelCredentials credentials) {
-        return credentials.getKeyManagers().toArray(KeyManager[]::new);
+    private static KeyManager[] keys(TlsCredentials credentials) {
+        return new KeyManager[] {credentials.keyManager()};
     }
 
-    private static TrustManager[] trust(TlsChannelCredentials credentials) {
-        return credentials.getTrustManagers().toArray(TrustManager[]::new);
+    private static TrustManager[] trust(TlsCredentials credentials) {
+        return new TrustManager[] {credentials.trustManager()};
     }
 
     private static SSLContext context(TlsFiles files, String protocol) throws Exception {
-        var credentials = (TlsChannelCredentials) files.channel();
+        var credentials = files.channel();
         SSLContext context = SSLContext.getInstance(protocol);
         context.init(keys(credentials), trust(credentials), null);
         return context;

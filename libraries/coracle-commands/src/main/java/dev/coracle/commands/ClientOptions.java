@@ -25,8 +25,8 @@ final class ClientOptions {
     }
 
     ClusterClient.Builder builder(List<String> addresses) throws IOException {
-        ClusterClient.Builder client =
-                ClusterClient.builder().addresses(addresses).tls(tls.credentials());
+        ClusterClient.Builder client = ClusterClient.builder().addresses(addresses);
+        tls.applyTo(client::tls);
         if (clusterName != null) {
             client.clusterName(clusterName);
         }
@@ -34,7 +34,8 @@ final class ClientOptions {
     }
 
     HostClient.Builder hostBuilder(List<String> addresses) throws IOException {
-        HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
+        HostClient.Builder client = HostClient.builder().addresses(addresses);
+        tls.applyTo(client::tls);
         if (clusterName != null) {
             client.clusterName(clusterName);
         }

@@ -3,18 +3,16 @@ package dev.coracle.commands;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.coracle.transport.grpc.GrpcClient;
-import io.grpc.ChannelCredentials;
+import dev.coracle.internal.status.DebugStateRpc;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Fetches and formats the debug state of a running node, using the debug RPC of raftify, a Rust Raft library with which
- * Coracle is compatible.
- */
+/** Fetches and formats the debug state of a running node, which may run Coracle or the Rust library raftify. */
 final class NodeDebugStateFetcher {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -30,9 +28,9 @@ final class NodeDebugStateFetcher {
     private NodeDebugStateFetcher() {}
 
     /** Requests the debug state from the node at the given address, and returns it as a JSON object. */
-    static String ask(String address, ChannelCredentials credentials) throws IOException {
-        try (GrpcClient client = GrpcClient.open(0, credentials)) {
-            return client.raftService(address).debugNode(PATIENCE).join().resultJson();
+    static String ask(String address, @Nullable TlsCredentials credentials) throws IOException {
+        try {
+            return DebugStateRpc.fetch(address, credentials, PATIENCE);
         } catch (CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException(cause.getMessage(), cause);

@@ -19,10 +19,12 @@ import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.tls.OpenPortGuard;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.store.Store;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
+import dev.coracle.transport.grpc.internal.unary.GrpcCredentials;
+import io.grpc.ChoiceServerCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
@@ -36,7 +38,6 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -106,12 +107,16 @@ public final class EtcdServer implements AutoCloseable {
          * and write all keys. These URLs may then be beyond loopback, even if the member is not {@code insecure}.
          */
         public Builder tlsWithoutClientCertificates(TlsFiles files) {
-            TlsServerCredentials mutual = (TlsServerCredentials) files.server();
             tls(TlsServerCredentials.newBuilder()
-                    .keyManager(mutual.getKeyManagers().toArray(KeyManager[]::new))
+                    .keyManager(files.server().keyManager())
                     .build());
             admitsAnyTlsClient = true;
             return this;
+        }
+
+        /** Enables mutual TLS on the {@code https} URLs, with the credentials of {@link TlsFiles} or {@link dev.coracle.TlsManagers}. */
+        public Builder tls(TlsCredentials credentials) {
+            return tls(GrpcCredentials.forServer(Objects.requireNonNull(credentials, "credentials")));
         }
 
         /** Enables TLS on the {@code https} URLs, using the given gRPC credentials. */
@@ -247,7 +252,7 @@ public final class EtcdServer implements AutoCloseable {
             ServerCredentials credentials = ClientUrls.isEncrypted(url)
                     ? Objects.requireNonNull(settings.tls)
                     : InsecureServerCredentials.create();
-            boolean open = OpenPortGuard.isOpen(ClientUrls.address(url), credentials);
+            boolean open = admitsAnyone(credentials) && !ClientUrls.address(url).isLoopback();
             boolean allowed = (ClientUrls.isEncrypted(url) && settings.admitsAnyTlsClient)
                     || FrameworkAccess.get().isInsecure(raft);
             if (open && !allowed) {
@@ -283,6 +288,16 @@ public final class EtcdServer implements AutoCloseable {
                         task -> DaemonThreadFactory.named("coracle-etcd-close")
                                 .newThread(task)
                                 .start());
+    }
+
+    /** Credentials of other types than gRPC's standard ones cannot be inspected, and are assumed to authenticate clients. */
+    private static boolean admitsAnyone(ServerCredentials credentials) {
+        if (credentials instanceof ChoiceServerCredentials choice) {
+            return choice.getCredentialsList().stream().anyMatch(EtcdServer::admitsAnyone);
+        }
+        return credentials instanceof InsecureServerCredentials
+                || (credentials instanceof TlsServerCredentials tls
+                        && tls.getClientAuth() != TlsServerCredentials.ClientAuth.REQUIRE);
     }
 
     private void addServices(Builder settings, ClientUrlAdvertiser advertiser) {

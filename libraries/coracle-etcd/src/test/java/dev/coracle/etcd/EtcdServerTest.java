@@ -12,7 +12,8 @@ import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Keytool;
-import io.grpc.TlsChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.grpc.internal.unary.GrpcCredentials;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -215,9 +216,12 @@ class EtcdServerTest extends Served {
         try (EtcdServer secure = EtcdServer.builder("https://127.0.0.1:0")
                         .tls(files(own, friend))
                         .start(store);
-                RawClient trusted = new RawClient(secure, files(friend, own).channel());
-                RawClient stranger = new RawClient(secure, files(own, own).channel());
-                RawClient anonymous = new RawClient(secure, files(null, own).channel());
+                RawClient trusted = new RawClient(
+                        secure, GrpcCredentials.forChannel(files(friend, own).channel()));
+                RawClient stranger = new RawClient(
+                        secure, GrpcCredentials.forChannel(files(own, own).channel()));
+                RawClient anonymous = new RawClient(
+                        secure, GrpcCredentials.forChannel(files(null, own).channel()));
                 RawClient unencrypted = new RawClient(secure)) {
             assertThat(trusted.failure(RANGE, 1, "k")).startsWith("OK");
             assertThat(List.of(stranger, anonymous, unencrypted))
@@ -229,7 +233,8 @@ class EtcdServerTest extends Served {
         try (EtcdServer open = EtcdServer.builder("https://127.0.0.1:0")
                         .tlsWithoutClientCertificates(files(own, friend))
                         .start(store);
-                RawClient anonymous = new RawClient(open, files(null, own).channel())) {
+                RawClient anonymous = new RawClient(
+                        open, GrpcCredentials.forChannel(files(null, own).channel()))) {
             assertThat(anonymous.failure(RANGE, 1, "k")).startsWith("OK");
             assertThat(range(open, files(null, own))).containsExactly("HTTP_1_1 200", "HTTP_2 200");
         }
@@ -237,12 +242,9 @@ class EtcdServerTest extends Served {
 
     /** Reads a key as JSON in both versions of HTTP, and returns the version and the status of each answer. */
     private static List<String> range(EtcdServer server, TlsFiles files) throws Exception {
-        TlsChannelCredentials credentials = (TlsChannelCredentials) files.channel();
+        TlsCredentials credentials = files.channel();
         SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(
-                credentials.getKeyManagers().toArray(KeyManager[]::new),
-                credentials.getTrustManagers().toArray(TrustManager[]::new),
-                null);
+        tls.init(new KeyManager[] {credentials.keyManager()}, new TrustManager[] {credentials.trustManager()}, null);
         HttpClient http = HttpClient.newBuilder().sslContext(tls).build();
         List<String> answers = new ArrayList<>();
         for (HttpClient.Version version : List.of(HttpClient.Version.HTTP_1_1, HttpClient.Version.HTTP_2)) {

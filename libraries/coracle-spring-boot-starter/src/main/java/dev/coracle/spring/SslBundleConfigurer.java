@@ -6,8 +6,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.TlsFiles;
 import dev.coracle.TlsManagers;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -50,7 +49,7 @@ final class SslBundleConfigurer {
             ConfigurableRaftGroup group,
             RaftProperties properties,
             Supplier<SslBundles> bundles,
-            BiConsumer<ServerCredentials, ChannelCredentials> target) {
+            BiConsumer<TlsCredentials, TlsCredentials> target) {
         Path file = properties.tlsFile();
         String bundle = properties.sslBundle();
         if (file != null && bundle != null) {

@@ -14,7 +14,7 @@ import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.transport.grpc.CallException;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,7 +167,7 @@ class ClientFaultsTest {
         }
 
         @Override
-        public Caller caller(ChannelCredentials credentials) {
+        public Caller caller(TlsCredentials credentials) {
             return this;
         }
 

@@ -130,7 +130,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     static PackageOrder ofTransport(String root) {
         return new PackageOrder(
                 root + ".transport.grpc",
-                List.of("GrpcClient", "RaftServiceClient"),
+                List.of("TcpClient", "RaftServiceClient"),
                 List.of(
                         "spi",
                         "support",
@@ -144,9 +144,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "calls",
                         "streams",
                         "snapshots",
-                        "raftify",
+                        "optional",
                         "server",
-                        "endpoint"),
+                        "endpoint",
+                        "libraries",
+                        "unary",
+                        "raftify",
+                        "provider"),
                 List.of(root + ".internal", root + ".etcd", root + ".testkit", root + ".scenarios"));
     }
 

@@ -357,6 +357,9 @@ record Rules(String root) {
                         root + ".wal..",
                         root + ".sim..",
                         root + ".transport..")
+                // It serves only real sockets.
+                .and()
+                .doNotHaveFullyQualifiedName(root + ".transport.grpc.internal.support.NetworkThreads")
                 .should(access(does.toList()));
     }
 

@@ -2,20 +2,21 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
-import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.libraries.LibraryCompatibilityCheck;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
+import dev.coracle.transport.grpc.internal.provider.GrpcEndpoint;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.grpc.internal.unary.GrpcCredentials;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A client that sends request-response calls to nodes, and that can also be used in a process that is not a node. This
- * class is thread-safe.
+ * A client that calls nodes over gRPC, whether they run Coracle or the Rust library raftify. This class is thread-safe.
  *
  * <p>Futures complete on one of a few client threads. A callback may block after a successful response without delaying
  * other requests' timeouts or {@link #close}, but must not block after a failure.
@@ -24,151 +25,54 @@ public final class GrpcClient implements AutoCloseable {
     /** How long {@link #close} waits for each of its steps. */
     private static final long CLOSE_MILLIS = 500;
 
-    final RpcClient calls;
-    private final long from;
     private final long clusterId;
+    private final NetworkThreads threads;
+    private final RpcClient calls;
+    private final GrpcEndpoint endpoint;
 
-    /**
-     * This client's share of the process's limit on in-flight requests. Null unless the client belongs to one of
-     * several Raft groups that share a transport.
-     */
-    private final @Nullable GroupRequestQuota share;
-
-    private final Runnable onClose;
-
-    /**
-     * Creates the client of a node's transport. Applications call {@link #open(long, ChannelCredentials)}.
-     *
-     * @hidden
-     */
-    public GrpcClient(RpcClient calls, long from, long clusterId, @Nullable GroupRequestQuota share, Runnable onClose) {
-        this.calls = calls;
-        this.from = from;
-        this.share = share;
+    private GrpcClient(long clusterId, ChannelCredentials credentials) {
+        LibraryCompatibilityCheck.prepare(false);
         this.clusterId = clusterId;
-        this.onClose = onClose;
+        threads = NetworkThreads.ofClient();
+        int maxBytes = TcpSettings.DEFAULT_MAX_FRAME_BYTES;
+        // The dialer only resolves names, because all requests use gRPC.
+        Dialer dialer = new Dialer(null, threads);
+        calls = new RpcClient(threads, dialer, "", maxBytes, TcpSettings.DEFAULT_MAX_CALLS);
+        endpoint = new GrpcEndpoint(credentials, threads, dialer, calls, maxBytes);
+        calls.useGrpc(endpoint, true);
     }
 
     /**
-     * Opens a client for a process that is not a node.
+     * Opens a client with gRPC's credentials.
      *
-     * @param clusterId the ID of the cluster to call, or 0 to accept any cluster
+     * @param clusterId the ID of the cluster that must serve {@link #call}, or 0 to accept any cluster
      * @param credentials the TLS credentials, or {@code InsecureChannelCredentials}
      * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other
      */
     public static GrpcClient open(long clusterId, ChannelCredentials credentials) {
-        return open(clusterId, "", credentials);
-    }
-
-    /**
-     * Opens a client for a process that is not a node, whose requests state the expected cluster kind.
-     *
-     * @param clusterId the ID of the cluster to call, or 0 to accept any cluster
-     * @param clusterKind the cluster kind to send, which the nodes check
-     * @param credentials the TLS credentials, or {@code InsecureChannelCredentials}
-     */
-    public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
-        return open(clusterId, clusterKind, credentials, GrpcTransportConfig.DEFAULT_MAX_CALLS);
-    }
-
-    /**
-     * Opens a client like {@link #open(long, String, ChannelCredentials)}, with a custom limit on in-flight requests.
-     *
-     * @param maxCalls the maximum number of in-flight requests, greater than 0
-     */
-    public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials, int maxCalls) {
-        if (maxCalls <= 0) {
-            throw new IllegalArgumentException("maxCalls: " + maxCalls + " must be greater than 0");
-        }
+        Objects.requireNonNull(credentials, "credentials");
         try {
-            return ClassLoaderLeakGuard.open(() -> create(clusterId, clusterKind, credentials, maxCalls));
+            return ClassLoaderLeakGuard.open(() -> new GrpcClient(clusterId, credentials));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static GrpcClient create(long clusterId, String clusterKind, ChannelCredentials credentials, int maxCalls) {
-        int maxFrameBytes = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
-        NetworkThreads threads = NetworkThreads.ofClient();
-        Dialer dialer;
-        try {
-            dialer = new Dialer(credentials, threads, maxFrameBytes, RpcClient.MAX_CONNECTIONS);
-        } catch (RuntimeException | LinkageError e) {
-            threads.close(CLOSE_MILLIS);
-            throw e;
-        }
-        RpcClient calls = new RpcClient(threads, dialer, clusterKind, maxFrameBytes, maxCalls);
-        return new GrpcClient(calls, 0, clusterId, null, () -> {
-            calls.closeStreams();
-            dialer.close(CLOSE_MILLIS);
-            threads.close(CLOSE_MILLIS);
-        });
+    /** Opens a client like {@link #open(long, ChannelCredentials)}, with the credentials of {@code TlsFiles} or {@code TlsManagers}. */
+    public static GrpcClient open(long clusterId, TlsCredentials credentials) {
+        return open(clusterId, GrpcCredentials.forChannel(Objects.requireNonNull(credentials, "credentials")));
     }
 
     /**
-     * Sends a request to the node at the given address.
+     * Sends one of Coracle's own requests to the node at the given {@code host:port} address.
      *
-     * @param address the node's {@code host:port}
      * @param kind the kind of request, not negative
      * @param request the request's bytes, which must not be modified afterward
-     * @param timeout the time after which the future fails
-     * @return a future that completes with the response, or fails with a {@link CallException}; canceling it aborts the
-     *     request
+     * @return a future that completes with the response within the timeout, or fails with a {@link CallException}
      * @throws IllegalArgumentException if the address is invalid, or the kind is negative
      */
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
-        return call(clusterId, address, kind, request, timeout);
-    }
-
-    /**
-     * Sends a request like {@link #call(String, int, byte[], Duration)}, but to the given cluster. A node of a
-     * different cluster refuses the request; see {@link CallException#isOtherCluster}.
-     *
-     * @param clusterId the ID of the cluster for which the request is meant, or 0 for any cluster
-     */
-    public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
-        return send(clusterId, address, kind, request, timeout, false);
-    }
-
-    /**
-     * Sends a request like {@link #call(long, String, int, byte[], Duration)}, but may combine it with other requests
-     * into one batch, called a bundle. Use this method for frequent requests that usually complete quickly. If two
-     * bundles are already awaiting a response, the request may be delayed by up to 20 ms and is then sent in the next
-     * bundle.
-     */
-    public CompletableFuture<byte[]> callInBundle(
-            long clusterId, String address, int kind, byte[] request, Duration timeout) {
-        return send(clusterId, address, kind, request, timeout, true);
-    }
-
-    /**
-     * Makes the futures of batched requests ({@link #callInBundle}) complete on the thread that reads the socket, which
-     * saves a thread handoff. Their callbacks must then never block. The setting applies to all clients of the same
-     * transport.
-     */
-    public void completeBundlesInline() {
-        completeBundlesInline(Integer.MAX_VALUE);
-    }
-
-    /** Works like {@link #completeBundlesInline()}, but only for frames of responses up to the given size. */
-    public void completeBundlesInline(int maxBytes) {
-        calls.completeBundlesInline(maxBytes);
-    }
-
-    /**
-     * Returns whether a part of a response has arrived from the given address within the given time. On a slow link, a
-     * large response delays all others, so its bytes can be the only sign that the node is alive.
-     */
-    public boolean isReceiving(String address, Duration within) {
-        return calls.isReceiving(address, within.toNanos());
-    }
-
-    private CompletableFuture<byte[]> send(
-            long cluster, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
-        return share == null
-                ? calls.call(from, cluster, address, kind, request, timeout, inBundle)
-                : calls.withinShare(
-                        share, address, () -> calls.call(from, cluster, address, kind, request, timeout, inBundle));
+        return calls.call(0, clusterId, address, kind, request, timeout, false);
     }
 
     /**
@@ -177,12 +81,15 @@ public final class GrpcClient implements AutoCloseable {
      * @param address the node's {@code host:port}
      */
     public RaftServiceClient raftService(String address) {
-        return new RaftServiceClient(calls, address);
+        return endpoint.raftService(address);
     }
 
     /** Aborts all in-flight requests and stops this client's threads. Later calls have no effect. */
     @Override
     public void close() {
-        ClassLoaderLeakGuard.run(onClose);
+        ClassLoaderLeakGuard.run(() -> {
+            calls.close(CLOSE_MILLIS);
+            threads.close(CLOSE_MILLIS);
+        });
     }
 }

@@ -13,8 +13,9 @@ import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.grpc.internal.unary.UnaryCallSender;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -24,16 +25,22 @@ import java.util.concurrent.CompletableFuture;
  * nodes also implement. Obtain it from {@link GrpcClient#raftService}. Futures fail with a {@link CallException}, at
  * the latest when their timeout expires. This class is thread-safe.
  */
-public final class RaftServiceClient {
-    private final RpcClient client;
+public final class RaftServiceClient implements RaftifyService {
+    private final UnaryCallSender client;
     private final String address;
 
-    RaftServiceClient(RpcClient client, String address) {
+    /**
+     * Creates a client. Applications call {@link GrpcClient#raftService}.
+     *
+     * @hidden
+     */
+    public RaftServiceClient(UnaryCallSender client, String address) {
         this.client = client;
         this.address = address;
     }
 
     /** Requests a node ID with which to join the cluster, and returns a future for the response. */
+    @Override
     public CompletableFuture<RequestIdResponse> requestId(RequestIdArgs args, Duration timeout) {
         return call(RaftServiceMethods.REQUEST_ID, args, timeout);
     }
@@ -42,6 +49,7 @@ public final class RaftServiceClient {
      * Requests a membership change, and returns a future for the response. To detect a failure, check the response's
      * error field, because raftify reports success in the result type field even if the change failed.
      */
+    @Override
     public CompletableFuture<ChangeConfigResponse> changeConfig(ChangeConfigArgs args, Duration timeout) {
         return call(RaftServiceMethods.CHANGE_CONFIG, args, timeout);
     }
@@ -56,8 +64,9 @@ public final class RaftServiceClient {
      *
      * @throws IllegalArgumentException if the message cannot be represented in that dialect
      */
+    @Override
     public CompletableFuture<Empty> sendMessage(Message message, Duration timeout) {
-        return client.unary(
+        return client.call(
                 address,
                 RaftServiceMethods.SEND_MESSAGE,
                 LazilySerializedPayload.of(RaftRsCodec.INSTANCE.messages(), message),
@@ -66,6 +75,7 @@ public final class RaftServiceClient {
     }
 
     /** Requests the node's list of members, and returns a future for a response that contains it as JSON. */
+    @Override
     public CompletableFuture<GetPeersResponse> getPeers(Duration timeout) {
         return call(RaftServiceMethods.GET_PEERS, new Empty(), timeout);
     }
@@ -76,11 +86,13 @@ public final class RaftServiceClient {
     }
 
     /** Asks the node to leave a joint configuration, which completes a membership change. */
+    @Override
     public CompletableFuture<Empty> leaveJoint(Duration timeout) {
         return call(RaftServiceMethods.LEAVE_JOINT, new Empty(), timeout);
     }
 
     /** Requests the node's Raft status, and returns a future for a response that contains it as JSON. */
+    @Override
     public CompletableFuture<DebugNodeResponse> debugNode(Duration timeout) {
         return call(RaftServiceMethods.DEBUG_NODE, new Empty(), timeout);
     }
@@ -91,7 +103,7 @@ public final class RaftServiceClient {
     }
 
     private <Q, R> CompletableFuture<R> call(RaftServiceMethods.Typed<Q, R> typed, Q request, Duration timeout) {
-        return client.unary(
+        return client.call(
                 address,
                 typed.method(),
                 LazilySerializedPayload.of(typed.request(), request),

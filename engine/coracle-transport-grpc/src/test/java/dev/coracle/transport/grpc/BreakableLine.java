@@ -20,9 +20,6 @@ public final class BreakableLine implements AutoCloseable {
     private final AtomicLong passed = new AtomicLong();
     private final List<Socket> open = new ArrayList<>();
 
-    /** Whether connections without gRPC end at once, as at a proxy that knows HTTP/2 alone. */
-    private final boolean onlyGrpc;
-
     /** How many connections without gRPC were begun. */
     public final AtomicInteger framed = new AtomicInteger();
 
@@ -36,11 +33,7 @@ public final class BreakableLine implements AutoCloseable {
 
     /** @param limit how many bytes pass towards the node before the line is broken for the first time */
     public BreakableLine(String target, long limit) throws IOException {
-        this(target, limit, false);
-    }
 
-    public BreakableLine(String target, long limit, boolean onlyGrpc) throws IOException {
-        this.onlyGrpc = onlyGrpc;
         this.target = HostPort.parse(target, "target");
         this.limit = limit;
         begin(this::accept);
@@ -119,10 +112,7 @@ public final class BreakableLine implements AutoCloseable {
             // In the open, or in ALPN.
             if (begins && (text.startsWith("Coracle") || text.contains("coracle"))) {
                 framed.incrementAndGet();
-                if (onlyGrpc) {
-                    from.close();
-                    break;
-                }
+
             } else if (begins) {
                 unframed.incrementAndGet();
             }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import io.grpc.InsecureChannelCredentials;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -21,8 +21,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client makes many calls before it has a connection. */
 @Timeout(120)
@@ -34,29 +32,28 @@ class CallBurstTest {
 
     private final BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
 
-    private GrpcTransport node() throws IOException {
-        return GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+    private TcpTransport node() throws IOException {
+        return TcpTransport.bind(TcpTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
                 .maxCalls(2 * CALLS)
                 .callHandler((from, kind, request, responder) -> answers.add(() -> responder.answer(request)))
                 .build());
     }
 
-    private static GrpcClient client() {
-        return GrpcClient.open(GrpcTransportTest.CLUSTER, "", InsecureChannelCredentials.create(), CALLS);
+    private static TcpClient client() {
+        return TcpClient.open(TcpTransportTest.CLUSTER, "", null, CALLS);
     }
 
-    private static List<CompletableFuture<byte[]>> burst(GrpcClient client, String address, int count) {
+    private static List<CompletableFuture<byte[]>> burst(TcpClient client, String address, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> client.call(address, 0, new byte[i], LONG))
                 .toList();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void allArriveBeforeAnyIsAnswered(boolean onlyGrpc) throws Exception {
-        try (GrpcTransport node = node();
-                BreakableLine line = new BreakableLine(node.boundAddress(), Long.MAX_VALUE, onlyGrpc);
-                GrpcClient client = client()) {
+    @Test
+    void allArriveBeforeAnyIsAnswered() throws Exception {
+        try (TcpTransport node = node();
+                BreakableLine line = new BreakableLine(node.boundAddress(), Long.MAX_VALUE);
+                TcpClient client = client()) {
             var calls = burst(client, line.address(), CALLS);
             assertFails(client.call(line.address(), 0, new byte[0], LONG), CallException.Kind.OVERLOADED, "pending");
             List<Runnable> arrived = new ArrayList<>();
@@ -76,7 +73,7 @@ class CallBurstTest {
     void requestsThatWaitForASilentNodeAreNeverSent() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + silent.getLocalPort();
-            GrpcClient client = client();
+            TcpClient client = client();
             var calls = burst(client, address, CALLS - 1);
             try (Socket socket = silent.accept()) {
                 assertFails(
@@ -98,10 +95,10 @@ class CallBurstTest {
     @Test
     void requestsToAClosedPortFailAsNotSent() throws Exception {
         String address;
-        try (GrpcTransport node = node()) {
+        try (TcpTransport node = node()) {
             address = node.boundAddress();
         }
-        try (GrpcClient client = client()) {
+        try (TcpClient client = client()) {
             for (int round = 0; round < 5; round++) {
                 burst(client, address, 100)
                         .forEach(call -> assertFails(call, CallException.Kind.UNREACHABLE, "Connection refused")

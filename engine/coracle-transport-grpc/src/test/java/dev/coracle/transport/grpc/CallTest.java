@@ -10,8 +10,10 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.spi.Admission;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.spi.Connection;
@@ -20,27 +22,21 @@ import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
-import io.grpc.InsecureChannelCredentials;
+import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import org.assertj.core.api.AbstractObjectAssert;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The framework's own requests. */
 @Tag("slow")
@@ -57,18 +53,18 @@ class CallTest {
         }
     }
 
-    private GrpcTransportConfig.Builder config(long id) {
-        return GrpcTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
+    private TcpTransportConfig.Builder config(long id) {
+        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
-    private GrpcTransport open(GrpcTransportConfig.Builder config) throws Exception {
-        GrpcTransport transport = GrpcTransport.bind(config.build());
+    private TcpTransport open(TcpTransportConfig.Builder config) throws Exception {
+        TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         return transport;
     }
 
-    private GrpcClient client(long clusterId) {
-        GrpcClient client = GrpcClient.open(clusterId, InsecureChannelCredentials.create());
+    private TcpClient client(long clusterId) {
+        TcpClient client = TcpClient.open(clusterId, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         return client;
     }
@@ -89,10 +85,10 @@ class CallTest {
 
     @Test
     void aRequestIsAnsweredInTheNameOfItsNode() throws Exception {
-        GrpcTransport b = open(config(2)
+        TcpTransport b = open(config(2)
                 .callHandler((from, kind, request, responder) -> responder.answer(
                         bytes("from " + from + " kind " + kind + " " + new String(request, StandardCharsets.UTF_8)))));
-        GrpcTransport a = open(config(1));
+        TcpTransport a = open(config(1));
         assertThat(a.call(b.boundAddress(), 7, bytes("hello"), LONG).get()).isEqualTo(bytes("from 1 kind 7 hello"));
         // Somebody who is no node, and does not know the cluster yet.
         assertThat(client(0).call(b.boundAddress(), 0, new byte[0], LONG).get()).isEqualTo(bytes("from 0 kind 0 "));
@@ -102,7 +98,7 @@ class CallTest {
     void anErrorThatEndsAThreadIsToldToTheListener() throws Exception {
         BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
         OutOfMemoryError error = new OutOfMemoryError("of this test");
-        GrpcTransport b = open(config(2)
+        TcpTransport b = open(config(2)
                 .listener(new TransportListener() {
                     @Override
                     public void failed(Throwable failure) {
@@ -117,39 +113,44 @@ class CallTest {
     }
 
     @Test
-    void aHostThatNobodyKnowsIsToldToTheCallerAndNotToTheApplicationsLog() throws Exception {
-        List<String> logged = new CopyOnWriteArrayList<>();
-        Handler handler = new Handler() {
-            @Override
-            public void publish(LogRecord record) {
-                logged.add(record.getMessage());
-            }
+    void reportsAnUnknownHost() {
+        // No server is asked for a name that none can have.
+        assertFails(
+                client(0).call("nobody..here:1", 0, new byte[0], LONG),
+                CallException.Kind.UNREACHABLE,
+                "nobody..here:1: unknown host");
+    }
 
-            @Override
-            public void flush() {}
+    @Test
+    void refusesSendersThatStateNoLevel() throws Exception {
+        byte[] request = {8, 77, 24, 7};
+        assertThatThrownBy(() -> CallRequest.CODEC.decode(request)).hasMessageContaining("to release 10 first");
+        assertThat(CallRequest.CODEC.decode(new byte[] {8, 77, 24, 7, 48, 10}).kind())
+                .isEqualTo(7);
+        assertThatThrownBy(() -> RequestBatchCodec.CODEC.decode(new byte[] {10, 4, 34, 2, 8, 7}))
+                .hasMessageContaining("to release 10 first");
+        assertThat(RequestBatchCodec.CODEC.decode(new byte[] {10, 6, 34, 2, 8, 7, 40, 10}))
+                .hasSize(1);
 
-            @Override
-            public void close() {}
-        };
-        // gRPC logs there, whatever the application has made of SLF4J.
-        Logger grpc = Logger.getLogger("io.grpc");
-        grpc.addHandler(handler);
-        try {
-            // No server is asked for a name that none can have.
-            assertFails(
-                    client(0).call("nobody..here:1", 0, new byte[0], LONG),
-                    CallException.Kind.UNREACHABLE,
-                    "nobody..here:1: unknown host");
-        } finally {
-            grpc.removeHandler(handler);
+        TcpTransport b = open(config(2));
+        b.start(new RecordingInbound());
+        // The magic number, and the version, cluster, sender and receiver.
+        String handshake = "0880cab19b96ccdcb743" + "1001" + "184d" + "2801" + "3802";
+        try (RawPeer outdated = new RawPeer(b.boundAddress(), FrameConnection.PREFACE);
+                RawPeer previous = new RawPeer(b.boundAddress(), FrameConnection.PREFACE)) {
+            assertThat(outdated.send(HexFormat.of().parseHex(handshake)).end().text())
+                    .contains("to release 10 first");
+            assertThat(previous.send(HexFormat.of().parseHex(handshake + "680a"))
+                            .answer()
+                            .verdict())
+                    .isEqualTo(Verdict.ACCEPTED);
         }
-        assertThat(logged).isEmpty();
     }
 
     @Test
     void anAnswerAfterTheEndIsNobodysTrouble() throws Exception {
         BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             calls.add(client(77).call(b.boundAddress(), 1, bytes("x"), LONG));
@@ -167,7 +168,7 @@ class CallTest {
     @Test
     void anAnswerMayComeLaterAndFromAnotherThread() throws Exception {
         BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
         CompletableFuture<byte[]> first = client(77).call(b.boundAddress(), 1, bytes("x"), LONG);
         CallHandler.Responder responder = RecordingInbound.next(waiting);
         assertThat(first).isNotDone();
@@ -180,9 +181,9 @@ class CallTest {
     void aRequestOutlivesTheOneDuringWhichItWasMade() throws Exception {
         BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
         BlockingQueue<CompletableFuture<byte[]>> made = new LinkedBlockingQueue<>();
-        GrpcTransport c = open(config(3).callHandler((from, kind, request, responder) -> waiting.add(responder)));
-        GrpcTransport d = open(config(4));
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {
+        TcpTransport c = open(config(3).callHandler((from, kind, request, responder) -> waiting.add(responder)));
+        TcpTransport d = open(config(4));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> {
             made.add(d.call(c.boundAddress(), 1, request, LONG));
             responder.answer(bytes("y"));
         }));
@@ -194,7 +195,7 @@ class CallTest {
 
     @Test
     void aRequestWithoutAnAnswerEndsAtItsDeadline() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
         assertFails(
                 client(77).call(b.boundAddress(), 1, bytes("x"), Duration.ofMillis(200)),
                 CallException.Kind.DEADLINE,
@@ -202,46 +203,15 @@ class CallTest {
     }
 
     @Test
-    void aChannelThatAnErrorHasBrokenIsReplaced() throws Exception {
-        String address = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)))
-                .boundAddress();
-        NetworkThreads threads = NetworkThreads.ofClient();
-        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
-        try {
-            // gRPC has no API that raises an error inside a channel.
-            Object channel = ReflectionSupport.tryToReadFieldValue(
-                            Class.forName("io.grpc.internal.ForwardingManagedChannel")
-                                    .getDeclaredField("delegate"),
-                            dialer.channel(address))
-                    .get();
-            var context = (Executor)
-                    ReflectionSupport.tryToReadFieldValue(channel.getClass().getDeclaredField("syncContext"), channel)
-                            .get();
-            context.execute(() -> {
-                throw new OutOfMemoryError("of this test");
-            });
-            RpcClient calls = new RpcClient(threads, dialer, "", 1 << 20, 1);
-            calls.useOnlyGrpc();
-            assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false)).failsWithin(LONG);
-            assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false).get())
-                    .isEqualTo(bytes("x"));
-        } finally {
-            dialer.close(1_000);
-            threads.close(1_000);
-        }
-    }
-
-    @Test
     void aRequestEndsAlsoIfItsConnectionBreaksAfterTheThreadsForCallbacks() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
-        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
-        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
+        NetworkThreads threads = NetworkThreads.ofNode(1, false);
+        Dialer dialer = new Dialer(null, threads);
         try {
             RpcClient calls = new RpcClient(threads, dialer, "", 1 << 20, 1);
             CompletableFuture<byte[]> open = calls.call(0, 77, b.boundAddress(), 1, bytes("x"), LONG, false);
             threads.control.shutdown();
-            calls.closeStreams();
-            dialer.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
+            calls.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
             assertThatThrownBy(() -> open.get(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
                     .hasCauseInstanceOf(CallException.class);
@@ -252,14 +222,14 @@ class CallTest {
 
     @Test
     void aRefusalTellsItsReasonAndThatNothingWasDone() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.refuse("not now")));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.refuse("not now")));
         assertFails(client(77).call(b.boundAddress(), 1, bytes("x"), LONG), CallException.Kind.REFUSED, "not now")
                 .matches(failure -> !failure.mayHaveArrived());
     }
 
     @Test
     void anExceptionOfTheHandlerLeavesItOpenWhatWasDone() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> {
             throw new IllegalStateException("thrown on purpose by a test");
         }));
         assertFails(
@@ -271,10 +241,10 @@ class CallTest {
 
     @Test
     void aNodeThatIsNotThereWasCertainlyNotReached() throws Exception {
-        GrpcTransport b = open(config(2));
+        TcpTransport b = open(config(2));
         String address = b.boundAddress();
         b.close();
-        GrpcClient client = client(77);
+        TcpClient client = client(77);
         assertFails(client.call(address, 1, bytes("x"), LONG), CallException.Kind.UNREACHABLE, address)
                 .matches(failure -> !failure.mayHaveArrived());
         open(config(2)
@@ -286,7 +256,7 @@ class CallTest {
     @Test
     void aNodeThatVanishesMayHaveDoneIt() throws Exception {
         BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> waiting.add(responder)));
         CompletableFuture<byte[]> call = client(77).call(b.boundAddress(), 1, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         b.close();
@@ -295,8 +265,8 @@ class CallTest {
 
     @Test
     void aCallAfterTheEndFails() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)));
-        GrpcTransport a = open(config(1));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)));
+        TcpTransport a = open(config(1));
         // Once over a connection that was there, and once over one that would be new.
         assertThat(a.call(b.boundAddress(), 1, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
         a.close();
@@ -309,7 +279,7 @@ class CallTest {
 
     @Test
     void anotherClusterRefuses() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)));
         assertFails(
                         client(78).call(b.boundAddress(), 1, bytes("x"), LONG),
                         CallException.Kind.REFUSED,
@@ -320,7 +290,7 @@ class CallTest {
 
     @Test
     void whoIsNotAdmittedIsRefused() throws Exception {
-        GrpcTransport b = open(config(2).admission(new Admission() {
+        TcpTransport b = open(config(2).admission(new Admission() {
             @Override
             public Verdict admitCall(long from, Connection connection) {
                 return Verdict.refused(RefusalCode.IDENTITY, "nobody from " + connection.session());
@@ -333,7 +303,7 @@ class CallTest {
     @Test
     void moreRequestsThanTheLimitAreRefused() throws Exception {
         BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
-        GrpcTransport b =
+        TcpTransport b =
                 open(config(2).maxCalls(1).callHandler((from, kind, request, responder) -> waiting.add(responder)));
         CompletableFuture<byte[]> first = client(77).call(b.boundAddress(), 1, bytes("x"), LONG);
         CallHandler.Responder responder = RecordingInbound.next(waiting);
@@ -348,8 +318,8 @@ class CallTest {
 
     @Test
     void tooManyOrTooLongRequestsDoNotEvenLeave() throws Exception {
-        GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
-        GrpcTransport a = open(config(1).maxCalls(1).maxFrameBytes(8 << 10).chunkBytes(1 << 10));
+        TcpTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
+        TcpTransport a = open(config(1).maxCalls(1).maxFrameBytes(8 << 10).chunkBytes(1 << 10));
         assertFails(
                 a.call(b.boundAddress(), 1, new byte[9 << 10], LONG),
                 CallException.Kind.REFUSED,
@@ -365,7 +335,7 @@ class CallTest {
 
     @Test
     void anAnswerAboveTheLimitLeavesItOpenWhatWasDone() throws Exception {
-        GrpcTransport b = open(config(2)
+        TcpTransport b = open(config(2)
                 .maxFrameBytes(8 << 10)
                 .chunkBytes(1 << 10)
                 .callHandler((from, kind, request, responder) -> responder.answer(new byte[9 << 10])));
@@ -377,17 +347,8 @@ class CallTest {
     }
 
     @Test
-    void damagedRequestsAreRefused() throws Exception {
-        GrpcTransport b = open(config(2));
-        try (RawPeer peer = new RawPeer(b.boundAddress(), GrpcMethods.CALL)) {
-            assertThat(peer.send(new byte[] {0x22, 5, 1}).finish().end().getDescription())
-                    .contains("CallRequest.payload");
-        }
-    }
-
-    @Test
     void addressesAreChecked() {
-        GrpcClient client = client(0);
+        TcpClient client = client(0);
         for (String address : List.of("host", ":1", "host:", "host:65536", "host:-1", "host:+1", "host:1x", "::1:80")) {
             assertThatThrownBy(() -> client.call(address, 0, new byte[0], LONG))
                     .as(address)
@@ -423,7 +384,7 @@ class CallTest {
         assertThatThrownBy(() -> config(1).listenAddress("here").build()).hasMessageStartingWith("listenAddress here");
         assertThatThrownBy(() -> config(1).silenceTimeout(Duration.ZERO)).hasMessageStartingWith("silenceTimeout ");
         assertThatThrownBy(
-                        () -> GrpcTransportConfig.builder().listenAddress("a:1").build())
+                        () -> TcpTransportConfig.builder().listenAddress("a:1").build())
                 .hasMessage("snapshots must be given");
     }
 }

@@ -10,14 +10,15 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Mutations;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The framework's own requests between nodes and clients that know each other: without gRPC, many in a frame. */
+/** The framework's own requests between nodes and clients , many in a frame. */
 @ParameterizedClass(name = "in bundles: {0}")
 @ValueSource(booleans = {false, true})
 @Tag("slow")
@@ -85,8 +86,8 @@ class FramedCallsTest {
         }
     }
 
-    private GrpcTransport node(String address) throws IOException {
-        GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, address, new MemorySnapshotStore())
+    private TcpTransport node(String address) throws IOException {
+        TcpTransport node = TcpTransport.bind(TcpTransportTest.config(2, address, new MemorySnapshotStore())
                 .maxFrameBytes(MAX_FRAME_BYTES)
                 .chunkBytes(MAX_FRAME_BYTES / 2)
                 .maxCalls(MAX_CALLS)
@@ -97,21 +98,21 @@ class FramedCallsTest {
     }
 
     /** Returns a client that is connected to the node. */
-    private GrpcClient client(String address) throws Exception {
-        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+    private TcpClient client(String address) throws Exception {
+        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, address);
         return client;
     }
 
-    private static void connect(GrpcClient client, String address) throws Exception {
+    private static void connect(TcpClient client, String address) throws Exception {
         client.call(address, ECHO, new byte[0], LONG).get();
     }
 
     private CompletableFuture<byte[]> call(
-            GrpcClient client, String address, int kind, byte[] request, Duration timeout) {
+            TcpClient client, String address, int kind, byte[] request, Duration timeout) {
         return inBundles
-                ? client.callInBundle(GrpcTransportTest.CLUSTER, address, kind, request, timeout)
+                ? client.callInBundle(TcpTransportTest.CLUSTER, address, kind, request, timeout)
                 : client.call(address, kind, request, timeout);
     }
 
@@ -122,7 +123,7 @@ class FramedCallsTest {
     @Test
     void eachRequestGetsItsOwnAnswerHoweverManyThereAre() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         Map<Integer, CompletableFuture<byte[]>> calls = new ConcurrentHashMap<>();
         List<Thread> threads = new ArrayList<>();
         for (int thread = 0; thread < 4; thread++) {
@@ -160,12 +161,12 @@ class FramedCallsTest {
                 return kind == ECHO ? 100 : 0;
             }
         };
-        GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport node = TcpTransport.bind(TcpTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
                 .callHandler(handler)
                 .build());
         opened.add(node);
         String address = node.boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         client.completeBundlesInline(100);
         String expected = inBundles ? "coracle-net" : "coracle-call";
 
@@ -186,36 +187,9 @@ class FramedCallsTest {
     }
 
     @Test
-    void framesPassWhileTheThreadOfGrpcIsHeldUp() throws Exception {
-        GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
-                .ioThreads(1)
-                .grpcThreads(1)
-                .callHandler(this::handle)
-                .build());
-        opened.add(node);
-        String address = node.boundAddress();
-        GrpcClient client = client(address);
-        CompletableFuture<Boolean> heldUp = new CompletableFuture<>();
-        node.threads.grpcLoops.execute(() -> {
-            heldUp.complete(true);
-            unblocked.join();
-        });
-        heldUp.get();
-
-        assertThat(call(client, address, ECHO, new byte[CallPart.FRAME_BYTES], LONG)
-                        .get())
-                .hasSize(CallPart.FRAME_BYTES);
-        assertThat(call(client, address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
-
-        unblocked.complete(new byte[0]);
-        node.close();
-        assertThat(node.threads.grpcLoops.isShuttingDown()).isTrue();
-    }
-
-    @Test
     void theRequestsOfOneThreadAreHandledInOrder() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         for (int i = 0; i < MAX_CALLS; i++) {
             calls.add(call(client, address, WAIT, new byte[1_000], LONG));
@@ -231,13 +205,13 @@ class FramedCallsTest {
     @Test
     void aRequestThatIsRefusedOrThrowsFailsAlone() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         FlushBatcher.run(2, () -> {
             for (int kind : new int[] {ECHO, REFUSE, THROW, ECHO}) {
                 calls.add(call(client, address, kind, bytes("x"), LONG));
             }
-            calls.add(client.callInBundle(GrpcTransportTest.CLUSTER + 1, address, ECHO, bytes("x"), LONG));
+            calls.add(client.callInBundle(TcpTransportTest.CLUSTER + 1, address, ECHO, bytes("x"), LONG));
             calls.add(call(client, address, ECHO, bytes("x"), LONG));
         });
         assertFails(calls.get(1), CallException.Kind.REFUSED, "not now");
@@ -249,9 +223,9 @@ class FramedCallsTest {
     }
 
     @Test
-    void aFailureSaysTheSameAsByGrpc() throws Exception {
+    void aFailureSaysWhetherTheRequestMayHaveArrived() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         assertFails(call(client, address, REFUSE, bytes("x"), LONG), CallException.Kind.REFUSED, "not now")
                 .matches(failure -> !failure.mayHaveArrived());
         assertFails(call(client, address, THROW, bytes("x"), LONG), CallException.Kind.UNREACHABLE, "thrown on purpose")
@@ -266,7 +240,7 @@ class FramedCallsTest {
     @Test
     void anAnswerThatTheCallerDoesNotTakeLeavesTheOthersAlone() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcTransport caller = GrpcTransport.bind(GrpcTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport caller = TcpTransport.bind(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
                 .maxFrameBytes(MAX_FRAME_BYTES / 2)
                 .chunkBytes(MAX_FRAME_BYTES / 4)
                 .build());
@@ -285,7 +259,7 @@ class FramedCallsTest {
     @Test
     void moreRequestsThanTheLimitAreRefused() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         for (int i = 0; i < 2 * MAX_CALLS; i++) {
             calls.add(call(client, address, WAIT, bytes("x"), LONG));
@@ -310,7 +284,7 @@ class FramedCallsTest {
     @Test
     void aRequestWithoutAnAnswerEndsAtItsDeadlineAndAnotherConnectionIsOpened() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         CompletableFuture<byte[]> other = call(client, address, WAIT, bytes("x"), LONG);
         assertFails(
                         call(client, address, FORGET, bytes("x"), Duration.ofMillis(50)),
@@ -325,7 +299,7 @@ class FramedCallsTest {
     @Test
     void requestsOnOneConnectionEndEachAtItsOwnDeadline() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         CompletableFuture<byte[]> patient = call(client, address, WAIT, bytes("x"), Duration.ofNanos(Long.MAX_VALUE));
         List<CompletableFuture<byte[]>> hasty = new ArrayList<>();
         for (int millis : new int[] {1_100, 40, 0, 41, 200}) {
@@ -341,7 +315,7 @@ class FramedCallsTest {
     @Test
     void aCancelledRequestFreesItsPlace() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcTransport caller = GrpcTransport.bind(GrpcTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport caller = TcpTransport.bind(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
                 .maxCalls(2)
                 .build());
         opened.add(caller);
@@ -356,7 +330,7 @@ class FramedCallsTest {
     @Test
     void aHandlerThatBlocksDoesNotHoldBackTheRepliesBeforeItInItsFrame() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         FlushBatcher.run(2, () -> {
             calls.add(call(client, address, ECHO, bytes("x"), LONG));
@@ -369,9 +343,9 @@ class FramedCallsTest {
 
     @Test
     void whatWasSentToANodeThatVanishesMayBeDoneAndTheNextOneIsReached() throws Exception {
-        GrpcTransport node = node("127.0.0.1:0");
+        TcpTransport node = node("127.0.0.1:0");
         String address = node.boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         node.close();
@@ -383,7 +357,7 @@ class FramedCallsTest {
     @Test
     void aClientThatIsClosedBreaksItsRequestsOffAndTakesNoMore() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         client.close();
@@ -395,7 +369,7 @@ class FramedCallsTest {
     @Test
     void aClientThatIsClosedBreaksOffWhatAnEarlierConnectionHas() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
+        TcpClient client = client(address);
         CompletableFuture<byte[]> call = call(client, address, WAIT, bytes("x"), LONG);
         RecordingInbound.next(waiting);
         assertFails(
@@ -408,21 +382,8 @@ class FramedCallsTest {
     }
 
     @Test
-    void requestsToANodeThatClosesFrameConnectionsUseGrpc() throws Exception {
-        BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE, true);
-        opened.add(line);
-        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
-        opened.add(client);
-        for (int i = 0; i < 5; i++) {
-            assertThat(call(client, line.address(), ECHO, bytes("x"), LONG).get())
-                    .isEqualTo(bytes("x"));
-        }
-        assertThat(line.unframed).hasValue(1);
-    }
-
-    @Test
     void requestsToANodeThatDoesNotGreetAreNotSent() throws Exception {
-        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             String address = "127.0.0.1:" + port.getLocalPort();
@@ -445,7 +406,7 @@ class FramedCallsTest {
 
     @Test
     void aResponseThatIsStillArrivingIsASignOfLife() throws Exception {
-        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             String address = "127.0.0.1:" + port.getLocalPort();
@@ -468,7 +429,7 @@ class FramedCallsTest {
     void oneSilentConnectionIsEnoughToReplaceBoth() throws Exception {
         BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
         opened.add(line);
-        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, line.address());
 
@@ -490,8 +451,8 @@ class FramedCallsTest {
     void damagedFramesEndTheirConnectionAlone() throws Exception {
         Mutations mutations = new Mutations("requests in frames", 20_261_224);
         String address = node("127.0.0.1:0").boundAddress();
-        GrpcClient client = client(address);
-        CallRequest hello = new CallRequest(GrpcTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello")));
+        TcpClient client = client(address);
+        CallRequest hello = new CallRequest(TcpTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello")));
         byte[] request = CallRequest.CODEC.encode(hello);
         byte[] sound = FrameConnectionTest.conversation(
                 FrameConnection.CALLS,

@@ -5,7 +5,7 @@ import static dev.coracle.contracts.TransportContract.METADATA;
 import static dev.coracle.contracts.TransportContract.append;
 import static dev.coracle.contracts.TransportContract.heartbeat;
 import static dev.coracle.contracts.TransportContract.install;
-import static dev.coracle.transport.grpc.GrpcTransportTest.CLUSTER;
+import static dev.coracle.transport.grpc.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,18 +14,20 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.streams.MultiGroupSendQueue;
 import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
 import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
@@ -63,22 +65,22 @@ class HostTransportTest {
         return group << 32 | host;
     }
 
-    private static GrpcTransportConfig.Builder config(long id) {
-        return GrpcTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
+    private static TcpTransportConfig.Builder config(long id) {
+        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
                 .host(true);
     }
 
-    private record Replica(GrpcTransport.Group transport, RecordingInbound inbound, MemorySnapshotStore snapshots) {}
+    private record Replica(TcpTransport.Group transport, RecordingInbound inbound, MemorySnapshotStore snapshots) {}
 
     private final class Host {
         final long id;
-        final GrpcTransport transport;
+        final TcpTransport transport;
         final RecordingInbound root = new RecordingInbound();
         final BlockingQueue<CallHandler.Responder> held = new LinkedBlockingQueue<>();
 
-        Host(long id, GrpcTransportConfig.Builder config) throws IOException {
+        Host(long id, TcpTransportConfig.Builder config) throws IOException {
             this.id = id;
-            transport = GrpcTransport.bind(config.build());
+            transport = TcpTransport.bind(config.build());
             transport.start(root);
             hosts.add(this);
         }
@@ -89,7 +91,7 @@ class HostTransportTest {
 
         Replica attach(long group) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
-            GrpcTransport.Group attached = transport.attach(
+            TcpTransport.Group attached = transport.attach(
                     group, member(group, id), 1000 + group, snapshots, (from, kind, request, reply) -> {
                         if (kind == HELD) {
                             held.add(reply);
@@ -147,13 +149,13 @@ class HostTransportTest {
     void aMessageInTheNameOfAnotherHostEndsTheStream() throws Exception {
         Host a = new Host(1);
         Replica replica = a.attach(7);
-        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.MESSAGES)) {
+        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), FrameConnection.PREFACE)) {
             peer.send(LazilySerializedPayload.of(
                             HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "", List.of(), "", "")))
                     .send(LazilySerializedPayload.of(
                             FRAMES,
                             List.of(new Batch(7, List.of(heartbeat(member(7, 3), member(7, 1), 1)), List.of()))));
-            assertThat(peer.end().getDescription()).endsWith("is not the sender 2");
+            assertThat(peer.end().text()).endsWith("is not the sender 2");
         }
         assertThat(replica.inbound.messages).isEmpty();
     }
@@ -162,11 +164,16 @@ class HostTransportTest {
     void aRequestOfAMemberWithoutAHostIsRefused() throws Exception {
         Host a = new Host(1);
         a.attach(7);
-        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.CALL)) {
-            peer.send(LazilySerializedPayload.of(
-                            CallRequest.CODEC, new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY)))
-                    .finish();
-            assertThat(peer.end().getDescription()).endsWith("have the id of a host as its lower half");
+        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), FrameConnection.CALLS)) {
+            byte[] request = CallRequest.CODEC.encode(new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY));
+            peer.send(CallPart.CODEC.encode(List.of(CallPart.greeting(1 << 20))))
+                    .send(CallPart.CODEC.encode(List.of(CallPart.request(1, request))));
+            RecordingInbound.next(peer.answers);
+            assertThat(CallPart.CODEC
+                            .decode(RecordingInbound.next(peer.answers))
+                            .get(0)
+                            .text())
+                    .endsWith("have the id of a host as its lower half");
         }
     }
 
@@ -174,8 +181,8 @@ class HostTransportTest {
     void hostsAndSingleMembersRefuseEachOther() throws Exception {
         Host host = new Host(1);
         Host single = new Host(2, config(2).host(false));
-        try (RawPeer toHost = new RawPeer(host.transport.boundAddress(), GrpcMethods.MESSAGES);
-                RawPeer toSingle = new RawPeer(single.transport.boundAddress(), GrpcMethods.MESSAGES)) {
+        try (RawPeer toHost = new RawPeer(host.transport.boundAddress(), FrameConnection.PREFACE);
+                RawPeer toSingle = new RawPeer(single.transport.boundAddress(), FrameConnection.PREFACE)) {
             toHost.send(LazilySerializedPayload.of(
                     HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "", List.of(), "", "")));
             toSingle.send(LazilySerializedPayload.of(
@@ -223,7 +230,7 @@ class HostTransportTest {
         String address = b.transport.boundAddress();
         Replica flooded = b.attach(5);
         b.attach(7);
-        GrpcClient flooder = a.attach(5).transport.client();
+        TcpClient flooder = a.attach(5).transport.client();
         List<CompletableFuture<byte[]>> open = new ArrayList<>();
         List<CallHandler.Responder> held = new ArrayList<>();
         // Three quarters of the 20 requests that members may have open.
@@ -233,7 +240,7 @@ class HostTransportTest {
         }
         assertThatThrownBy(() -> flooder.call(address, HELD, NOTE, PATIENCE).join())
                 .hasMessageContaining("used up its share");
-        GrpcClient other = a.attach(7).transport.client();
+        TcpClient other = a.attach(7).transport.client();
         assertThat(other.callInBundle(1007, address, 0, NOTE, PATIENCE).join()).containsExactly(7, 7);
         held.forEach(reply -> reply.answer(NOTE));
         open.forEach(CompletableFuture::join);
@@ -250,7 +257,7 @@ class HostTransportTest {
 
     @Test
     void floodedGroupsNeitherDisplaceNorDelayAHeartbeat() throws Exception {
-        GrpcSettings config = config(1).maxQueueBytes(4 << 20).build().settings;
+        TcpSettings config = config(1).maxQueueBytes(4 << 20).build().settings;
         LocalGroupRegistry groups = new LocalGroupRegistry(config);
         MultiGroupSendQueue queue = new MultiGroupSendQueue(config);
         for (long id = 1; id <= 5; id++) {
@@ -289,6 +296,5 @@ class HostTransportTest {
         String withLevel = headHex.replace("0a2008", "0a2208").replace("e9073802", "e9073802680b");
         assertThat(HexFormat.of().formatHex(heads.encode(head))).isEqualTo(withLevel);
         assertThat(heads.decode(HexFormat.of().parseHex(withLevel))).isEqualTo(head);
-        assertThat(heads.decode(HexFormat.of().parseHex(headHex))).isEqualTo(head);
     }
 }

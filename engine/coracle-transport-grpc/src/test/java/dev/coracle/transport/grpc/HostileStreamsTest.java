@@ -3,32 +3,25 @@ package dev.coracle.transport.grpc;
 import static dev.coracle.contracts.TransportContract.append;
 import static dev.coracle.contracts.TransportContract.heartbeat;
 import static dev.coracle.contracts.TransportContract.install;
-import static dev.coracle.transport.grpc.GrpcTransportTest.CLUSTER;
+import static dev.coracle.transport.grpc.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
-import dev.coracle.codec.internal.RaftifyCodecs;
-import dev.coracle.codec.raftify.Empty;
-import dev.coracle.codec.raftify.Peer;
-import dev.coracle.codec.raftify.Peers;
-import dev.coracle.codec.raftify.ProposeArgs;
-import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Mutations;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
@@ -36,7 +29,7 @@ import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
@@ -115,39 +108,23 @@ class HostileStreamsTest {
         mutate(
                 mutations,
                 CallPart.CODEC,
-                List.of(
-                        CallPart.request(7, DATA),
-                        CallPart.reply(8, Status.ABORTED.withDescription("no"), true, null)));
+                List.of(CallPart.request(7, DATA), CallPart.reply(8, StatusCode.ABORTED.withText("no"), true, null)));
     }
 
     /** A call that a stranger makes: what it sends, of which one is damaged. */
-    private record Call(GrpcMethods.Method method, List<byte[]> frames) {}
+    private record Call(byte[] method, List<byte[]> frames) {}
 
     private static List<Call> calls() {
         byte[] hello = HandshakeCodec.INSTANCE.encode(handshake(2));
         byte[] batch = BATCHES.encode(batch());
         return List.of(
-                new Call(GrpcMethods.MESSAGES, List.of(hello, batch, batch)),
+                new Call(FrameConnection.PREFACE, List.of(hello, batch, batch)),
                 new Call(
-                        GrpcMethods.SNAPSHOT,
+                        FrameConnection.SNAPSHOT,
                         List.of(
                                 HEADS.encode(head()),
                                 SnapshotChunk.CODEC.encode(SnapshotChunk.of(0, DATA)),
-                                SnapshotChunk.CODEC.encode(end()))),
-                new Call(
-                        GrpcMethods.CALL,
-                        List.of(CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA))))),
-                new Call(RaftServiceMethods.SEND_MESSAGE, List.of(MESSAGES.encode(append(2, 1, 10, DATA)))),
-                new Call(
-                        RaftServiceMethods.REQUEST_ID.method(),
-                        List.of(RaftifyCodecs.REQUEST_ID_ARGS.encode(new RequestIdArgs("127.0.0.1:1")))),
-                new Call(
-                        RaftServiceMethods.PROPOSE.method(),
-                        List.of(RaftifyCodecs.PROPOSE_ARGS.encode(new ProposeArgs(Bytes.of(DATA))))),
-                new Call(
-                        RaftServiceMethods.SET_PEERS.method(),
-                        List.of(RaftifyCodecs.PEERS.encode(new Peers(List.of(new Peer(1, "a:1")))))),
-                new Call(RaftServiceMethods.GET_PEERS.method(), List.of(RaftifyCodecs.EMPTY.encode(new Empty()))));
+                                SnapshotChunk.CODEC.encode(end()))));
     }
 
     @Test
@@ -155,8 +132,8 @@ class HostileStreamsTest {
         Mutations mutations = new Mutations("frames at a port", SEED);
         RecordingInbound inbound = new RecordingInbound();
         MemorySnapshotStore snapshots = new MemorySnapshotStore();
-        try (GrpcTransport transport = GrpcTransport.bind(
-                GrpcTransportTest.config(1, "127.0.0.1:0", snapshots).build())) {
+        try (TcpTransport transport = TcpTransport.bind(
+                TcpTransportTest.config(1, "127.0.0.1:0", snapshots).build())) {
             transport.start(inbound);
             for (Call call : calls()) {
                 for (int round = 0; round < CALLS; round++) {
@@ -167,13 +144,11 @@ class HostileStreamsTest {
                             stranger.send(i == damaged ? mutations.mutated(frame) : frame);
                         }
                         stranger.finish();
-                        assertThat(stranger.end())
-                                .as(call.method().client.getFullMethodName())
-                                .isNotNull();
+                        assertThat(stranger.end()).isNotNull();
                     }
                 }
             }
-            try (RawPeer other = new RawPeer(transport.boundAddress(), GrpcMethods.MESSAGES)) {
+            try (RawPeer other = new RawPeer(transport.boundAddress(), FrameConnection.PREFACE)) {
                 inbound.messages.clear();
                 other.send(HandshakeCodec.INSTANCE.encode(handshake(3)));
                 assertThat(other.answer().verdict()).isEqualTo(Verdict.ACCEPTED);

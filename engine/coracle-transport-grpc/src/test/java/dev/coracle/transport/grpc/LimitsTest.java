@@ -8,15 +8,15 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import io.grpc.InsecureChannelCredentials;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -33,7 +33,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with too many callers, too many waiting answers, or blocked threads. */
@@ -99,25 +98,22 @@ class LimitsTest {
         return closeable;
     }
 
-    private GrpcTransportConfig.Builder config(long id) {
-        return GrpcTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
+    private TcpTransportConfig.Builder config(long id) {
+        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
                 .callHandler(new Handler());
     }
 
-    private GrpcTransport node(GrpcTransportConfig.Builder config) throws IOException {
-        GrpcTransport node = keep(GrpcTransport.bind(config.build()));
+    private TcpTransport node(TcpTransportConfig.Builder config) throws IOException {
+        TcpTransport node = keep(TcpTransport.bind(config.build()));
         node.start(inbound);
         return node;
     }
 
-    private GrpcClient client() {
-        return keep(GrpcClient.open(0, InsecureChannelCredentials.create()));
+    private TcpClient client() {
+        return keep(TcpClient.open(0, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS));
     }
 
-    private static GrpcClient connected(GrpcClient client, String address, boolean frames) throws Exception {
-        if (!frames) {
-            client.calls.useOnlyGrpc();
-        }
+    private static TcpClient connected(TcpClient client, String address) throws Exception {
         client.call(address, ECHO, NOTHING, LONG).get();
         return client;
     }
@@ -157,7 +153,7 @@ class LimitsTest {
         assertFails(call, CallException.Kind.OVERLOADED, text).matches(failure -> !failure.mayHaveArrived());
     }
 
-    private static void untilServed(GrpcClient client, String address, byte[] request) {
+    private static void untilServed(TcpClient client, String address, byte[] request) {
         long end = System.nanoTime() + LONG.toNanos();
         while (client.call(address, COMMAND, request, LONG)
                         .exceptionally(failure -> null)
@@ -170,7 +166,7 @@ class LimitsTest {
     @Test
     void aFullPortRefusesNewClientsAndServesMembersJoinersAndEarlierClients() throws Exception {
         String address = node(config(2).maxIncomingConnections(48)).boundAddress();
-        GrpcClient early = connected(client(), address, false);
+        TcpClient early = connected(client(), address);
         Socket leaving = framedSocket(address);
         for (int i = 0; i < 30; i++) {
             framedSocket(address);
@@ -178,7 +174,7 @@ class LimitsTest {
         for (int i = 0; i < 40; i++) {
             socket(address);
         }
-        GrpcClient late = client();
+        TcpClient late = client();
         assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "more client connections");
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
@@ -187,7 +183,7 @@ class LimitsTest {
         untilServed(late, address, NOTHING);
 
         // The port is full again.
-        GrpcTransport member = node(config(1));
+        TcpTransport member = node(config(1));
         member.setPeer(2, address);
         FrameConnectionTest.greet(member, inbound, 1);
         assertThat(member.call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);
@@ -196,7 +192,7 @@ class LimitsTest {
     @Test
     void clientsCannotUseUpTheRequestsOfMembers() throws Exception {
         String address = node(config(2).maxCalls(8)).boundAddress();
-        GrpcClient busy = client();
+        TcpClient busy = client();
         for (int i = 0; i < 8; i++) {
             var unused = busy.call(address, WAIT, NOTHING, LONG);
             RecordingInbound.next(waiting);
@@ -206,14 +202,14 @@ class LimitsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"20000, true", "3000000, true", "3000000, false"})
-    void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size, boolean frames) throws Exception {
-        GrpcTransportConfig config = config(2).build();
+    @ValueSource(ints = {20_000, 3_000_000})
+    void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size) throws Exception {
+        TcpTransportConfig config = config(2).build();
         config.settings.requestBudget = new RequestMemoryLimiter(10_000);
-        GrpcTransport node = keep(GrpcTransport.bind(config));
+        TcpTransport node = keep(TcpTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();
-        GrpcClient client = connected(client(), address, frames);
+        TcpClient client = connected(client(), address);
         var unused = client.call(address, WAIT, new byte[size], LONG);
         CallHandler.Responder first = RecordingInbound.next(waiting);
 
@@ -228,10 +224,10 @@ class LimitsTest {
 
     @Test
     void aLargeRequestCountsFromItsFirstByteUntilItsConnectionCloses() throws Exception {
-        GrpcTransportConfig config = config(2).build();
+        TcpTransportConfig config = config(2).build();
         RequestMemoryLimiter budget = new RequestMemoryLimiter(10_000);
         config.settings.requestBudget = budget;
-        String address = keep(GrpcTransport.bind(config)).boundAddress();
+        String address = keep(TcpTransport.bind(config)).boundAddress();
         Socket slow = framedSocket(address);
         slow.getOutputStream().write(new byte[] {0, 0, 16, 0, 0, 1});
         Await.until(() -> budget.freeBytes() < 0);
@@ -247,12 +243,12 @@ class LimitsTest {
     @ValueSource(ints = {20_000, 3 << 20})
     void aHandlerRaisesTheByteLimit(int size) throws Exception {
         reservedBytes = size * 3L / 2;
-        GrpcTransportConfig config = config(2).build();
+        TcpTransportConfig config = config(2).build();
         config.settings.requestBudget = new RequestMemoryLimiter(10_000);
-        GrpcTransport node = keep(GrpcTransport.bind(config));
+        TcpTransport node = keep(TcpTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();
-        GrpcClient client = connected(client(), address, true);
+        TcpClient client = connected(client(), address);
         for (int i = 0; i < 2; i++) {
             var unused = client.call(address, WAIT, new byte[size], LONG);
             RecordingInbound.next(waiting);
@@ -260,11 +256,10 @@ class LimitsTest {
         assertOverloaded(client.call(address, COMMAND, new byte[size], LONG), "bytes of requests");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void withoutMemoryForAnswersEachCallerLearnsWhetherItsRequestMayBeDone(boolean frames) throws Exception {
+    @Test
+    void withoutMemoryForAnswersEachCallerLearnsWhetherItsRequestMayBeDone() throws Exception {
         String address = node(config(2).maxAnswerBytes(1 << 20)).boundAddress();
-        GrpcClient client = connected(client(), address, frames);
+        TcpClient client = connected(client(), address);
         Socket stalled = framedSocket(address);
         send(stalled, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, WAIT, Bytes.EMPTY))));
         RecordingInbound.next(waiting).answer(new byte[15 << 20]);
@@ -284,11 +279,10 @@ class LimitsTest {
         untilServed(client, address, NOTHING);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void queriesWaitForTheirTurn(boolean frames) throws Exception {
+    @Test
+    void queriesWaitForTheirTurn() throws Exception {
         String address = node(config(2).maxAnswerBytes(4 << 20)).boundAddress();
-        GrpcClient client = connected(client(), address, frames);
+        TcpClient client = connected(client(), address);
         List<CompletableFuture<Integer>> sizes = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             sizes.add(client.call(address, QUERY, NOTHING, LONG).thenApply(answer -> answer.length));
@@ -296,12 +290,11 @@ class LimitsTest {
         assertThat(sizes).allSatisfy(size -> assertThat(size.get()).isEqualTo(LARGE.length));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void blockedHandlersAndCallbacksDelayNeitherDeadlinesNorClosing(boolean frames) throws Exception {
+    @Test
+    void blockedHandlersAndCallbacksDelayNeitherDeadlinesNorClosing() throws Exception {
         String address = node(config(2)).boundAddress();
-        GrpcTransport node = node(config(1));
-        connected(node.client(), address, frames);
+        TcpTransport node = node(config(1));
+        connected(node.client(), address);
         for (int i = 0; i < 4; i++) {
             var unused = client().call(node.boundAddress(), BLOCK, NOTHING, LONG);
             RecordingInbound.next(waiting);

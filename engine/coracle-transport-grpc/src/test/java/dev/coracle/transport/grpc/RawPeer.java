@@ -2,60 +2,43 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.ClientFrameStream;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.Function;
 
 /** Somebody who calls a node and says whatever a test wants. */
 public final class RawPeer implements AutoCloseable {
     public final BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
-    public final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
-    private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
-    private final Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 64 << 20, 4);
-    private final ClientCall<LazilySerializedPayload, byte[]> call;
+    public final BlockingQueue<CallStatus> end = new LinkedBlockingQueue<>();
+    private final NetworkThreads threads = NetworkThreads.ofNode(1, false);
+    private final Dialer dialer = new Dialer(null, threads);
+    private final ClientFrameStream call;
 
-    /** One that calls over gRPC. */
-    public RawPeer(String address, GrpcMethods.Method method) {
-        this(dialer -> dialer.channel(address).newCall(method.client, CallOptions.DEFAULT));
-    }
+    public RawPeer(String address, byte[] preface) {
+        call = dialer.newStream(address, null, preface, 64 << 20, Runnable::run);
+        for (int i = 0; i < 1_000; i++) {
+            call.request();
+        }
+        call.start(new ClientFrameStream.Listener() {
+            @Override
+            public void onMessage(byte[] bytes) {
+                answers.add(bytes);
+            }
 
-    private RawPeer(Function<Dialer, ClientCall<LazilySerializedPayload, byte[]>> opener) {
-        call = opener.apply(dialer);
-        call.start(
-                new ClientCall.Listener<>() {
-                    @Override
-                    public void onMessage(byte[] bytes) {
-                        answers.add(bytes);
-                    }
-
-                    @Override
-                    public void onClose(Status status, Metadata trailers) {
-                        end.add(status);
-                    }
-                },
-                new Metadata());
-        call.request(1_000);
-    }
-
-    /** One that sends frames without gRPC. */
-    public static RawPeer framed(String address) {
-        return new RawPeer(
-                dialer -> dialer.newFramedCall(address, null, FrameConnection.PREFACE, 64 << 20, Runnable::run));
+            @Override
+            public void onClose(CallStatus status) {
+                end.add(status);
+            }
+        });
     }
 
     public RawPeer send(LazilySerializedPayload payload) {
-        call.sendMessage(payload);
+        call.send(payload);
         return this;
     }
 
@@ -78,16 +61,16 @@ public final class RawPeer implements AutoCloseable {
 
     /** Breaks the connection off. */
     public void breakOff() {
-        call.cancel("broken off by a test", null);
+        call.cancel();
     }
 
-    public Status end() throws InterruptedException {
+    public CallStatus end() throws InterruptedException {
         return RecordingInbound.next(end);
     }
 
     @Override
     public void close() {
-        dialer.close(500);
+
         threads.close(500);
     }
 }

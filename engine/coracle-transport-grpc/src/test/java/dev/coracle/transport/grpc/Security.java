@@ -2,11 +2,7 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.testsupport.Keytool;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -21,6 +17,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509TrustManager;
 
 /** Whether the connections of a test use TLS, with one certificate for all parties. */
 public enum Security {
@@ -52,24 +50,16 @@ public enum Security {
         }
     }
 
-    public GrpcTransportConfig.Builder secure(GrpcTransportConfig.Builder config) {
-        return this == PLAINTEXT
-                ? config
-                : config.serverCredentials(TlsServerCredentials.newBuilder()
-                                .keyManager(Keys.SHARED.identity)
-                                .trustManager(Keys.SHARED.trusted)
-                                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                                .build())
-                        .channelCredentials(channel());
+    public TcpTransportConfig.Builder secure(TcpTransportConfig.Builder config) {
+        return this == PLAINTEXT ? config : config.tls(channel(), channel());
     }
 
-    public ChannelCredentials channel() {
+    /** Returns the credentials, or null for plaintext. */
+    public TlsCredentials channel() {
         return this == PLAINTEXT
-                ? InsecureChannelCredentials.create()
-                : TlsChannelCredentials.newBuilder()
-                        .keyManager(Keys.SHARED.identity)
-                        .trustManager(Keys.SHARED.trusted)
-                        .build();
+                ? null
+                : new TlsCredentials(
+                        (X509ExtendedKeyManager) Keys.SHARED.identity[0], (X509TrustManager) Keys.SHARED.trusted[0]);
     }
 
     /** Opens a socket for frames. Its receive buffer is small, so that the node soon has to wait for the reader. */

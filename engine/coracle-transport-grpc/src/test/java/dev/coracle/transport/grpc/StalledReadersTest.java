@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Jvm;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
@@ -40,8 +40,8 @@ class StalledReadersTest {
                 CallPart.CODEC.encode(List.of(CallPart.greeting(16 << 20))),
                 CallPart.CODEC.encode(
                         List.of(CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, 0, Bytes.EMPTY))))));
-        try (GrpcTransport node = GrpcTransport.bind(
-                security.secure(GrpcTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore()))
+        try (TcpTransport node =
+                TcpTransport.bind(security.secure(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore()))
                         .callHandler((from, kind, request, responder) -> responder.answer(response))
                         .build())) {
             List<DataInputStream> readers = new ArrayList<>();

@@ -15,7 +15,8 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Keytool;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.spi.Admission;
 import dev.coracle.transport.grpc.internal.spi.Connection;
@@ -24,12 +25,6 @@ import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import io.grpc.ChannelCredentials;
-import io.grpc.ChoiceChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
@@ -52,8 +47,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -107,19 +102,9 @@ class TlsTest {
         return trusted;
     }
 
-    private static ServerCredentials server(long node) throws Exception {
-        return TlsServerCredentials.newBuilder()
-                .keyManager(identityOf(node).getKeyManagers())
-                .trustManager(trusted().getTrustManagers())
-                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                .build();
-    }
-
-    private static ChannelCredentials channel(long node) throws Exception {
-        return TlsChannelCredentials.newBuilder()
-                .keyManager(identityOf(node).getKeyManagers())
-                .trustManager(trusted().getTrustManagers())
-                .build();
+    private static TlsCredentials channel(long node) throws Exception {
+        return new TlsCredentials((X509ExtendedKeyManager) identityOf(node).getKeyManagers()[0], (X509TrustManager)
+                trusted().getTrustManagers()[0]);
     }
 
     /** Compares the certificate's name with the id that is claimed. */
@@ -151,18 +136,15 @@ class TlsTest {
         }
     }
 
-    private GrpcTransport open(
-            long id, ChannelCredentials channel, RecordingInbound inbound, TransportListener listener)
+    private TcpTransport open(long id, TlsCredentials channel, RecordingInbound inbound, TransportListener listener)
             throws Exception {
-        GrpcTransport transport =
-                GrpcTransport.bind(GrpcTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
-                        .serverCredentials(server(id))
-                        .channelCredentials(channel)
-                        .admission(new ByCertificate())
-                        .maxIncomingConnections(48)
-                        .listener(listener)
-                        .callHandler((from, kind, request, responder) -> responder.answer(request))
-                        .build());
+        TcpTransportConfig.Builder config = TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
+        TcpTransport transport = TcpTransport.bind((channel == null ? config : config.tls(channel(id), channel))
+                .admission(new ByCertificate())
+                .maxIncomingConnections(48)
+                .listener(listener)
+                .callHandler((from, kind, request, responder) -> responder.answer(request))
+                .build());
         opened.add(transport);
         transport.start(inbound);
         return transport;
@@ -177,7 +159,7 @@ class TlsTest {
         netty.addAppender(logged);
         opened.add(() -> netty.detachAppender(logged));
         RecordingInbound receiving = new RecordingInbound();
-        GrpcTransport b = open(2, channel(2), receiving, TransportListener.NONE);
+        TcpTransport b = open(2, channel(2), receiving, TransportListener.NONE);
         int port = HostPort.parse(b.boundAddress(), "address").port();
         for (int i = 0; i < 60; i++) {
             Socket socket = new Socket("127.0.0.1", port);
@@ -193,7 +175,7 @@ class TlsTest {
             anonymous.setSSLParameters(parameters);
             assertThatThrownBy(() -> anonymous.getInputStream().read()).isInstanceOf(IOException.class);
         }
-        GrpcTransport a = open(1, channel(1), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport a = open(1, channel(1), new RecordingInbound(), TransportListener.NONE);
         a.setPeer(2, b.boundAddress());
         FrameConnectionTest.greet(a, receiving, 1);
         assertThat(logged.list).isEmpty();
@@ -203,21 +185,17 @@ class TlsTest {
     void aLinkageErrorIsReportedAndNoCallFollowsIt() throws Exception {
         Error error = new NoSuchMethodError("of another version");
         AtomicInteger handshakes = new AtomicInteger();
-        ChannelCredentials broken = TlsChannelCredentials.newBuilder()
-                .trustManager((TrustManager) Proxy.newProxyInstance(
-                        TlsTest.class.getClassLoader(),
-                        new Class<?>[] {X509TrustManager.class},
-                        (self, method, values) -> {
-                            if (method.getName().equals("checkServerTrusted")) {
-                                handshakes.incrementAndGet();
-                                throw error;
-                            }
-                            return new X509Certificate[0];
-                        }))
-                .build();
+        TlsCredentials broken = new TlsCredentials(channel(1).keyManager(), (X509TrustManager) Proxy.newProxyInstance(
+                TlsTest.class.getClassLoader(), new Class<?>[] {X509TrustManager.class}, (self, method, values) -> {
+                    if (method.getName().equals("checkServerTrusted")) {
+                        handshakes.incrementAndGet();
+                        throw error;
+                    }
+                    return new X509Certificate[0];
+                }));
         BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
-        GrpcTransport a = open(1, broken, new RecordingInbound(), new TransportListener() {
+        TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport a = open(1, broken, new RecordingInbound(), new TransportListener() {
             @Override
             public void failed(Throwable failure) {
                 failures.add(failure);
@@ -240,8 +218,8 @@ class TlsTest {
     void nodesWithTheirOwnCertificatesReachEachOther() throws Exception {
         BlockingQueue<Long> connected = new LinkedBlockingQueue<>();
         RecordingInbound receiving = new RecordingInbound();
-        GrpcTransport b = open(2, channel(2), receiving, TransportListener.NONE);
-        GrpcTransport a = open(1, channel(1), new RecordingInbound(), new TransportListener() {
+        TcpTransport b = open(2, channel(2), receiving, TransportListener.NONE);
+        TcpTransport a = open(1, channel(1), new RecordingInbound(), new TransportListener() {
             @Override
             public void connected(long peer, long incarnation) {
                 connected.add(peer);
@@ -268,18 +246,20 @@ class TlsTest {
     }
 
     @Test
-    void credentialsThatOnlyGrpcCanUseAreRefused() throws Exception {
-        ChannelCredentials choice = ChoiceChannelCredentials.create(channel(1));
-        assertThatThrownBy(() -> GrpcClient.open(0, choice))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContainingAll("ChoiceChannelCredentials", "TlsFiles", "TlsManagers");
+    void aMissingCredentialNeverMeansPlaintext() throws Exception {
+        TlsCredentials whole = channel(1);
+        TcpTransportConfig.Builder config = TcpTransportConfig.builder();
+        assertThatThrownBy(() -> new TlsCredentials(null, whole.trustManager())).hasMessage("keyManager");
+        assertThatThrownBy(() -> new TlsCredentials(whole.keyManager(), null)).hasMessage("trustManager");
+        assertThatThrownBy(() -> config.tls(null, whole)).hasMessage("server");
+        assertThatThrownBy(() -> config.tls(whole, null)).hasMessage("channel");
     }
 
     @Test
     void aCertificateOfAnotherNodeIsRefused() throws Exception {
         BlockingQueue<String> refusals = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
-        GrpcTransport a = open(1, channel(2), new RecordingInbound(), new TransportListener() {
+        TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport a = open(1, channel(2), new RecordingInbound(), new TransportListener() {
             @Override
             public void refused(long peer, RefusalCode code, String text) {
                 refusals.add(code + " " + text);
@@ -291,9 +271,9 @@ class TlsTest {
 
     @Test
     void whoeverSpeaksWithoutTlsReachesNothing() throws Exception {
-        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
         RecordingInbound inbound = new RecordingInbound();
-        GrpcTransport a = open(1, InsecureChannelCredentials.create(), inbound, TransportListener.NONE);
+        TcpTransport a = open(1, null, inbound, TransportListener.NONE);
         a.setPeer(2, b.boundAddress());
         assertThat(RecordingInbound.next(inbound.unreachable)).isEqualTo(2);
     }
@@ -301,7 +281,7 @@ class TlsTest {
     @Test
     void theLogSuggestsTlsOnlyAfterTheSecondClosedConnection() throws Exception {
         BlockingQueue<String> failures = new LinkedBlockingQueue<>();
-        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
@@ -318,8 +298,7 @@ class TlsTest {
         opened.add(() -> logger.setLevel(level));
         opened.add(() -> logger.detachAppender(appender));
 
-        open(1, InsecureChannelCredentials.create(), new RecordingInbound(), TransportListener.NONE)
-                .setPeer(2, b.boundAddress());
+        open(1, null, new RecordingInbound(), TransportListener.NONE).setPeer(2, b.boundAddress());
 
         assertThat(RecordingInbound.next(failures)).doesNotContain("TLS");
         Await.untilAsserted(

@@ -3,7 +3,7 @@ package dev.coracle.commands.internal;
 import dev.coracle.HostClient;
 import dev.coracle.RaftClient;
 import dev.coracle.commands.ClusterCommand;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -45,9 +45,12 @@ public final class RaftClientOptions {
      *     missing or unreadable
      */
     public Consumer<RaftClient.Builder<?, ?>> settings() throws IOException {
-        ChannelCredentials credentials = tls.credentials();
+        TlsCredentials credentials = tls.credentials();
         return client -> {
-            client.addresses(addresses).tls(credentials);
+            client.addresses(addresses);
+            if (credentials != null) {
+                client.tls(credentials);
+            }
             if (clusterName != null) {
                 client.clusterName(clusterName);
             }
@@ -62,7 +65,8 @@ public final class RaftClientOptions {
      *     missing or unreadable
      */
     public HostClient.Builder hosts() throws IOException {
-        HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
+        HostClient.Builder client = HostClient.builder().addresses(addresses);
+        tls.applyTo(client::tls);
         return clusterName == null ? client : client.clusterName(clusterName);
     }
 }

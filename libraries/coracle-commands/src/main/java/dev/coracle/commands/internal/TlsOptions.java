@@ -1,11 +1,11 @@
 package dev.coracle.commands.internal;
 
 import dev.coracle.TlsFiles;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -40,12 +40,12 @@ public final class TlsOptions {
     private @Nullable Path passwordFile;
 
     /**
-     * Reads the TLS files and returns the channel credentials, which are plaintext if no file is given.
+     * Reads the TLS files and returns the channel credentials, or null for plaintext if no file is given.
      *
      * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
      *     missing or unreadable
      */
-    public ChannelCredentials credentials() throws IOException {
+    public @Nullable TlsCredentials credentials() throws IOException {
         if (sharedFile != null) {
             if (authorities != null || certificate != null || key != null) {
                 throw new IllegalArgumentException(
@@ -62,7 +62,7 @@ public final class TlsOptions {
             if (certificate != null || key != null) {
                 throw new IllegalArgumentException("--cert and --key need --cacert: without it no TLS is used");
             }
-            return InsecureChannelCredentials.create();
+            return null;
         }
         TlsFiles.Builder tls = TlsFiles.builder(readable("--cacert", authorities))
                 .password(System.getenv().getOrDefault("CORACLE_KEY_PASSWORD", ""));
@@ -82,5 +82,13 @@ public final class TlsOptions {
             throw new IllegalArgumentException(option + ": there is no file " + file + " that can be read");
         }
         return file;
+    }
+
+    /** Reads the TLS files, if there are any, and passes the credentials to a builder. */
+    public void applyTo(Consumer<TlsCredentials> builder) throws IOException {
+        TlsCredentials credentials = credentials();
+        if (credentials != null) {
+            builder.accept(credentials);
+        }
     }
 }

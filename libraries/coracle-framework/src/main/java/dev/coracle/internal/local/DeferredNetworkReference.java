@@ -5,7 +5,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.node.Transport;
-import dev.coracle.transport.grpc.RaftServiceClient;
+import dev.coracle.transport.grpc.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -66,7 +66,7 @@ public final class DeferredNetworkReference implements Caller {
     }
 
     @Override
-    public RaftServiceClient raftService(String address) {
+    public RaftifyService raftService(String address) {
         return Objects.requireNonNull(network).raftService(address);
     }
 

@@ -34,6 +34,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;
 import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
 import java.util.Map;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */
@@ -126,6 +127,12 @@ public final class GroupRpcDispatcher {
                     status(responder);
                 }
             }
+            case DEBUG_STATE ->
+                localStatus.status(
+                        timing.requestDeadlineNanos(),
+                        orRefusal(
+                                responder,
+                                status -> responder.answer(status.toJson().getBytes(StandardCharsets.UTF_8))));
             case DIGEST -> responder.answer(digest.handle(request));
             default -> tasks.handle(from, kind, in, responder);
         }

@@ -50,6 +50,9 @@ final class DataDirectoryInitializer {
     /** Returns the file that identifies this member and its cluster, creating it first if the member is new. */
     ClusterIdentityFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterIdentityFile found = directory.file();
+        if (found != null) {
+            DialectSupportGuard.require(found.dialect(), "the cluster in " + directory.path());
+        }
         if (found != null && wasRemoved(found)) {
             found = directory.change(file -> file.withState(ClusterIdentityFile.State.LEFT));
         }

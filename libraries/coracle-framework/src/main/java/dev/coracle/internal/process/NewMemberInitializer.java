@@ -158,6 +158,7 @@ final class NewMemberInitializer {
             throw contradiction(settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)
                     + " is not the dialect of " + addresses + ", " + ClusterIdentityFile.dialectText(detected));
         }
+        DialectSupportGuard.require(detected, "the cluster at " + addresses);
         if (detected == Dialect.RAFT_RS) {
             RaftifyJoinClusterResponse ticket = seeds.raftifyTicket(addresses, deadlineNanos);
             List<Member> members = ticket.members();

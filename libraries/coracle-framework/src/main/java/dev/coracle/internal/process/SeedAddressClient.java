@@ -134,7 +134,8 @@ final class SeedAddressClient {
             throw new StartException(StartException.Kind.UNREACHABLE, settings.name("join") + ": " + e.getMessage(), e);
         }
         throw new StartException(
-                StartException.Kind.UNREACHABLE, "none of the members " + addresses + " answers: " + lastError);
+                StartException.Kind.UNREACHABLE,
+                "none of the members " + addresses + " answers: " + lastError + DialectSupportGuard.hint());
     }
 
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {

@@ -9,7 +9,7 @@ import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
-import dev.coracle.internal.world.GrpcNetworkFactory;
+import dev.coracle.internal.world.TcpNetworkFactory;
 import dev.coracle.internal.world.World;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ record StartupLogger(RaftMemberComponents<?, ?, ?> root, World.Worker worker, Me
 
     /** Polls the status until the process is ready. Simulations do not poll, so that a log level cannot change a run. */
     void logWhenReady(World world) {
-        if (LOG.isInfoEnabled() && world.networks() instanceof GrpcNetworkFactory) {
+        if (LOG.isInfoEnabled() && world.networks() instanceof TcpNetworkFactory) {
             poll();
         }
     }

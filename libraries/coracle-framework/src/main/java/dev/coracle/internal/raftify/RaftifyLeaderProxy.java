@@ -36,7 +36,7 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.RaftServiceClient;
+import dev.coracle.transport.grpc.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,7 +70,7 @@ public final class RaftifyLeaderProxy {
     private final MemberTiming timing;
     private final RaftifyLibraryLogFormat format;
     private final long id;
-    private final RaftServiceClient client;
+    private final RaftifyService client;
 
     public RaftifyLeaderProxy(
             DeferredRaftNodeReference node,
@@ -81,7 +81,7 @@ public final class RaftifyLeaderProxy {
             MemberTiming timing,
             RaftifyLibraryLogFormat format,
             long id,
-            RaftServiceClient client) {
+            RaftifyService client) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

@@ -14,7 +14,7 @@ import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
-import dev.coracle.transport.grpc.RaftServiceClient;
+import dev.coracle.transport.grpc.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class RaftifyRequestRetrier {
     /** Sends the request to one node. */
     interface Request<A> {
-        CompletableFuture<A> send(RaftServiceClient client, Duration timeout);
+        CompletableFuture<A> send(RaftifyService client, Duration timeout);
     }
 
     /** Decides whether a response means success, a retryable error or a final rejection. */

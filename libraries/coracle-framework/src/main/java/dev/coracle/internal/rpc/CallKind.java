@@ -79,6 +79,8 @@ public enum CallKind {
 
     /** Takes a snapshot on the receiver and returns its index. */
     SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
+    /** Requests a member's Raft status in raftify's JSON format. */
+    DEBUG_STATE(28, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
      * Returns the {@code CodecSchema} of the leader's results. A caller requests it after receiving a result with

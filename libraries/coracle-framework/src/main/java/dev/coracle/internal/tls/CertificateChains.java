@@ -1,5 +1,6 @@
 package dev.coracle.internal.tls;
 
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Helpers that order and describe certificate chains. They do not decide whether a chain is trusted, which is left to
@@ -130,5 +132,12 @@ final class CertificateChains {
     /** Replaces control characters, so that text from a certificate cannot span several lines of the log. */
     static String printable(String text) {
         return CONTROL.matcher(text).replaceAll("?");
+    }
+
+    /** Returns the authorities that the given credentials trust, or an empty list if they do not reveal them. */
+    static List<X509Certificate> authoritiesOf(@Nullable TlsCredentials credentials) {
+        X509Certificate[] accepted =
+                credentials == null ? null : credentials.trustManager().getAcceptedIssuers();
+        return accepted == null ? List.of() : List.of(accepted);
     }
 }

@@ -4,11 +4,10 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -51,8 +50,8 @@ public record CertificateRoles(List<String> names, String objection) {
      * Returns a function that determines a caller's roles from its connection. The argument is the TLS credentials of
      * the server that accepts the connections.
      */
-    public static Function<Connection, CertificateRoles> reader(@Nullable ServerCredentials credentials) {
-        GrpcCredentialsInspector view = GrpcCredentialsInspector.of(credentials);
+    public static Function<Connection, CertificateRoles> reader(@Nullable TlsCredentials credentials) {
+
         return connection -> {
             SSLSession session = connection.session();
             try {
@@ -61,7 +60,7 @@ public record CertificateRoles(List<String> names, String objection) {
                             Stream.of(session.getPeerCertificates())
                                     .map(X509Certificate.class::cast)
                                     .toList(),
-                            view::authorities);
+                            () -> CertificateChains.authoritiesOf(credentials));
                 }
             } catch (SSLPeerUnverifiedException e) {
                 // A peer without a certificate has no role.
@@ -75,9 +74,9 @@ public record CertificateRoles(List<String> names, String objection) {
      * certificate that was signed by a member or client instead of an authority. Credentials that the application has
      * built itself are returned unchanged.
      */
-    public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
-        ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
-        return source == null ? credentials : source.channel(true);
+    public static TlsCredentials checkingSigners(TlsCredentials credentials) {
+        ReloadableCredentials source = ReloadableCredentials.behind(credentials);
+        return source == null ? credentials : source.current(true);
     }
 
     static CertificateRoles of(List<X509Certificate> chain, Supplier<List<X509Certificate>> authorities) {

@@ -4,9 +4,8 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -37,9 +36,9 @@ public final class MemberCertificateChecker {
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USAGE = "2.5.29.37.0";
 
-    private final GrpcCredentialsInspector server;
-    private final GrpcCredentialsInspector client;
-    private final boolean encrypted;
+    private final @Nullable TlsCredentials server;
+    private final @Nullable TlsCredentials client;
+
     private final boolean shared;
     private final boolean roles;
     private final Clock clock;
@@ -53,21 +52,21 @@ public final class MemberCertificateChecker {
      * then prevents the member from joining, the reason has already been logged.
      */
     public MemberCertificateChecker(
-            @Nullable ServerCredentials server, @Nullable ChannelCredentials channel, boolean roles, Clock clock) {
-        this.server = GrpcCredentialsInspector.of(server);
+            @Nullable TlsCredentials server, @Nullable TlsCredentials channel, boolean roles, Clock clock) {
+        this.server = server;
         this.roles = roles;
         this.clock = clock;
-        client = GrpcCredentialsInspector.of(channel);
-        encrypted = server != null;
+        client = channel;
+
         shared = ReloadableCredentials.isShared(server);
-        if (encrypted) {
+        if (server != null) {
             check(0, "");
         }
     }
 
     /** Checks the certificate now and then periodically, because it may be replaced or expire. */
     public void watch(long id, String address, World.Worker worker) {
-        if (encrypted) {
+        if (server != null) {
             check(id, address);
             worker.schedule(() -> watch(id, address, worker), PERIOD_NANOS);
         }
@@ -84,8 +83,10 @@ public final class MemberCertificateChecker {
     /** Updates the warnings and logs the new ones. {@code address} is empty until the member's address is known. */
     void check(long id, String address) {
         Set<String> found = new LinkedHashSet<>();
-        List<X509Certificate> served = checkChain(server.chain(), client.authorities(), found);
-        List<X509Certificate> shown = checkChain(client.chain(), server.authorities(), found);
+        List<X509Certificate> served =
+                checkChain(chainOf(server, true), CertificateChains.authoritiesOf(client), found);
+        List<X509Certificate> shown =
+                checkChain(chainOf(client, false), CertificateChains.authoritiesOf(server), found);
         if (!served.isEmpty()) {
             X509Certificate own = served.get(0);
             checkUsage(own, SERVER_AUTH, "serverAuth", found);
@@ -100,13 +101,14 @@ public final class MemberCertificateChecker {
         }
         if (!shown.isEmpty()) {
             checkUsage(shown.get(0), CLIENT_AUTH, "clientAuth", found);
-            Verdict verdict = CertificateRoles.of(shown, server::authorities).maySpeakAs(id, address);
+            Verdict verdict = CertificateRoles.of(shown, () -> CertificateChains.authoritiesOf(server))
+                    .maySpeakAs(id, address);
             if (roles && !verdict.isAccepted()) {
                 found.add("other members refuse this one, because " + verdict.text());
             }
         }
         log(found, List.of(served, shown));
-        ReloadableCredentials reloadable = server.reloadable();
+        ReloadableCredentials reloadable = ReloadableCredentials.behind(server);
         if (reloadable != null) {
             found.addAll(reloadable.warnings());
         }
@@ -115,6 +117,10 @@ public final class MemberCertificateChecker {
                 .min(Comparator.naturalOrder())
                 .orElse(null);
         warnings = List.copyOf(found);
+    }
+
+    private static List<X509Certificate> chainOf(@Nullable TlsCredentials credentials, boolean asServer) {
+        return credentials == null ? List.of() : CertificateChains.presentedBy(credentials.keyManager(), asServer);
     }
 
     /**

@@ -2,13 +2,9 @@ package dev.coracle.internal.tls;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.world.GrpcNetworkFactory;
+import dev.coracle.internal.world.TcpNetworkFactory;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.HostPort;
-import io.grpc.ChoiceServerCredentials;
-import io.grpc.InsecureServerCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsServerCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +12,6 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Refuses a Raft port that other machines could use without a certificate, and reports the risks that remain. */
@@ -31,8 +26,9 @@ public final class OpenPortGuard {
     public static List<String> check(MemberConfiguration<?, ?, ?> settings, World world) {
         List<String> advice = new ArrayList<>();
         // A simulated network has no port, and its host names must not be resolved.
-        if (world.networks() instanceof GrpcNetworkFactory
-                && isOpen(HostPort.parse(settings.raftAddress, "raftAddress"), settings.serverCredentials)) {
+        if (world.networks() instanceof TcpNetworkFactory
+                && settings.serverCredentials == null
+                && !HostPort.parse(settings.raftAddress, "raftAddress").isLoopback()) {
             String remedy = "run `coracle tls init cluster.pem` and set " + settings.name("tlsFile");
             settings.require(
                     settings.insecure,
@@ -54,23 +50,6 @@ public final class OpenPortGuard {
         advice.forEach(
                 text -> LoggerFactory.getLogger(FrameworkLogging.NAME).warn("{}: {}", settings.raftAddress, text));
         return advice;
-    }
-
-    /**
-     * Returns whether other machines could use a port without a certificate. Credentials of other types than gRPC's
-     * standard ones cannot be inspected, and are assumed to authenticate their peers.
-     */
-    public static boolean isOpen(HostPort address, @Nullable ServerCredentials credentials) {
-        return (credentials == null || admitsAnyone(credentials)) && !address.isLoopback();
-    }
-
-    private static boolean admitsAnyone(ServerCredentials credentials) {
-        if (credentials instanceof ChoiceServerCredentials choice) {
-            return choice.getCredentialsList().stream().anyMatch(OpenPortGuard::admitsAnyone);
-        }
-        return credentials instanceof InsecureServerCredentials
-                || (credentials instanceof TlsServerCredentials tls
-                        && tls.getClientAuth() != TlsServerCredentials.ClientAuth.REQUIRE);
     }
 
     private static boolean isPublic(Path file) {

@@ -2,10 +2,7 @@ package dev.coracle.internal.tls;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Clock;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -55,13 +52,20 @@ public final class ReloadableCredentials {
         offeredKeys = keys;
     }
 
-    /** Returns whether gRPC credentials were loaded from a shared TLS file. */
-    public static boolean isShared(@Nullable ServerCredentials credentials) {
+    /** Returns the object that reloads the given credentials, or null if there is none. */
+    static @Nullable ReloadableCredentials behind(@Nullable TlsCredentials credentials) {
+        return credentials != null && credentials.trustManager() instanceof ReloadingTrustManager manager
+                ? manager.credentials
+                : null;
+    }
+
+    /** Returns whether the credentials were loaded from a shared TLS file. */
+    public static boolean isShared(@Nullable TlsCredentials credentials) {
         return sharedFile(credentials) != null;
     }
 
-    static @Nullable Path sharedFile(@Nullable ServerCredentials credentials) {
-        ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
+    static @Nullable Path sharedFile(@Nullable TlsCredentials credentials) {
+        ReloadableCredentials source = behind(credentials);
         return source != null && source.trust instanceof PinnedTrustManager pinned ? pinned.file : null;
     }
 
@@ -73,23 +77,12 @@ public final class ReloadableCredentials {
         beforeUse = action;
     }
 
-    public ServerCredentials server() {
-        return TlsServerCredentials.newBuilder()
-                .keyManager(new ReloadingKeyManager(this::useKeys))
-                .trustManager(new ReloadingTrustManager(this, false))
-                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                .build();
-    }
-
     /**
-     * Returns the gRPC credentials for outgoing connections. If {@code roles} is true, they reject a server whose
-     * certificate was issued by a member's or client's certificate instead of by an authority.
+     * Returns credentials that always use the current keys and authorities. If {@code roles} is true, they reject a peer
+     * whose certificate was issued by a member's or client's certificate instead of by an authority.
      */
-    public ChannelCredentials channel(boolean roles) {
-        return TlsChannelCredentials.newBuilder()
-                .keyManager(new ReloadingKeyManager(this::useKeys))
-                .trustManager(new ReloadingTrustManager(this, roles))
-                .build();
+    public TlsCredentials current(boolean roles) {
+        return new TlsCredentials(new ReloadingKeyManager(this::useKeys), new ReloadingTrustManager(this, roles));
     }
 
     /**

@@ -1,6 +1,6 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.transport.grpc.RaftServiceClient;
+import dev.coracle.transport.grpc.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -68,7 +68,7 @@ public interface Caller extends AutoCloseable {
      * @throws IllegalArgumentException if the address is invalid
      * @throws UnsupportedOperationException if this network does not support the service
      */
-    default RaftServiceClient raftService(String address) {
+    default RaftifyService raftService(String address) {
         throw new UnsupportedOperationException("this network does not carry raftify's service");
     }
 

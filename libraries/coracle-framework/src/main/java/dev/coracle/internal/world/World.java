@@ -13,12 +13,11 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.RandomSource;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.spi.Admission;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
 import dev.coracle.transport.grpc.internal.spi.TransportListener;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
@@ -352,8 +351,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
             TransportListener listener,
             CallHandler callHandler,
             @Nullable RaftServiceHandler raftServiceHandler,
-            @Nullable ServerCredentials serverCredentials,
-            @Nullable ChannelCredentials channelCredentials) {}
+            @Nullable TlsCredentials serverCredentials,
+            @Nullable TlsCredentials channelCredentials) {}
 
     /**
      * A factory for the network endpoints of members and clients. For Coracle's own modules; applications do not need
@@ -385,15 +384,15 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          *
          * @param credentials the TLS credentials, or null for unencrypted connections
          */
-        Caller caller(@Nullable ChannelCredentials credentials);
+        Caller caller(@Nullable TlsCredentials credentials);
 
         /**
-         * Creates a client endpoint like {@link #caller(ChannelCredentials)}, but for one kind of cluster. Clusters of
+         * Creates a client endpoint like {@link #caller(TlsCredentials)}, but for one kind of cluster. Clusters of
          * any other kind refuse its requests. The default implementation ignores the kind.
          *
          * @param clusterKind the string form of a {@link ClusterKind}
          */
-        default Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+        default Caller caller(@Nullable TlsCredentials credentials, String clusterKind) {
             return caller(credentials);
         }
     }
@@ -408,7 +407,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
                 new FileDisk(),
                 new SecureRandom(),
                 new PlatformThreadWorkerFactory(),
-                new GrpcNetworkFactory());
+                new TcpNetworkFactory());
     }
 
     /** Returns the wall-clock time in milliseconds since the epoch. Consensus does not depend on this time. */

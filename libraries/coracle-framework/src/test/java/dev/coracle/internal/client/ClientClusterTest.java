@@ -23,7 +23,7 @@ import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -79,7 +79,7 @@ class ClientClusterTest {
             }
 
             @Override
-            public Caller caller(@Nullable ChannelCredentials credentials) {
+            public Caller caller(@Nullable TlsCredentials credentials) {
                 Caller caller = real.networks().caller(credentials);
                 return new Caller() {
                     @Override

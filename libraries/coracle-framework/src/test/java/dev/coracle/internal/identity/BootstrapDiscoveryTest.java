@@ -15,7 +15,7 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallException;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -83,7 +83,7 @@ class BootstrapDiscoveryTest {
             }
 
             @Override
-            public Caller caller(ChannelCredentials credentials) {
+            public Caller caller(TlsCredentials credentials) {
                 return scripted;
             }
         };

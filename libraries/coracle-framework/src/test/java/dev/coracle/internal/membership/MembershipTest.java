@@ -37,9 +37,9 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.GrpcClient;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -596,7 +596,7 @@ class MembershipTest {
             }
 
             @Override
-            public Caller caller(@Nullable ChannelCredentials credentials) {
+            public Caller caller(@Nullable TlsCredentials credentials) {
                 return real.networks().caller(credentials);
             }
         });
@@ -665,7 +665,7 @@ class MembershipTest {
         Raft<String, Long, Journal> stranger = cluster.start("s", builder -> builder.clusterName("other"));
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
-                GrpcClient client = GrpcClient.open(first.clusterId(), InsecureChannelCredentials.create())) {
+                TcpClient client = TcpClient.open(first.clusterId(), "", null, TcpTransportConfig.DEFAULT_MAX_CALLS)) {
             LeaderTask<JoinClusterResponse> task = new ReserveMemberIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());
@@ -684,7 +684,7 @@ class MembershipTest {
         }
     }
 
-    private static Caller caller(GrpcClient client) {
+    private static Caller caller(TcpClient client) {
         return new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {

@@ -13,8 +13,8 @@ import dev.coracle.codec.raftify.Peers;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
-import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +41,7 @@ class ServerProcessComponentsTest {
             }
 
             @Override
-            public Caller caller(ChannelCredentials credentials) {
+            public Caller caller(TlsCredentials credentials) {
                 return real.networks().caller(credentials);
             }
         });

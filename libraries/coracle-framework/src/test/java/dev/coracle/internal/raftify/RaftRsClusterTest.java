@@ -36,8 +36,8 @@ import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.RaftServiceClient;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.internal.tools.WalContents;
 import dev.coracle.wal.internal.tools.WalLocation;
@@ -243,7 +243,7 @@ class RaftRsClusterTest {
         members.set(1, new Member(2, members.get(1).address(), Member.Role.LEADER));
         cluster.with(builder -> builder.dialect(Dialect.RAFT_RS).electionTicks(10_000));
         BlockingQueue<Message> got = new LinkedBlockingQueue<>();
-        try (GrpcTransport third = GrpcTransport.bind(GrpcTransportConfig.builder()
+        try (TcpTransport third = TcpTransport.bind(TcpTransportConfig.builder()
                 .id(3)
                 .clusterId(1)
                 .dialect(Dialect.RAFT_RS)
@@ -275,7 +275,7 @@ class RaftRsClusterTest {
     }
 
     /** Asks for a vote until it is answered. */
-    private static Message vote(GrpcTransport from, BlockingQueue<Message> got, long term) throws Exception {
+    private static Message vote(TcpTransport from, BlockingQueue<Message> got, long term) throws Exception {
         got.clear();
         Message answer = null;
         long deadline = System.nanoTime() + Cluster.PATIENCE.toNanos();

@@ -12,10 +12,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Raft;
 import dev.coracle.TlsFiles;
 import dev.coracle.node.Clock;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -48,7 +45,7 @@ class MemberCertificateCheckerTest {
         }
     };
 
-    private MemberCertificateChecker check(ServerCredentials server, ChannelCredentials channel, String address) {
+    private MemberCertificateChecker check(TlsCredentials server, TlsCredentials channel, String address) {
         MemberCertificateChecker certificate = new MemberCertificateChecker(server, channel, true, clock);
         certificate.check(1, address);
         return certificate;
@@ -110,12 +107,10 @@ class MemberCertificateCheckerTest {
 
     @Test
     void anApplicationsOwnCredentialsAreCheckedToo() throws Exception {
-        ServerCredentials server = TlsServerCredentials.create(
-                fixture("expired.pem").toFile(), fixture("ec.key").toFile());
-        assertThat(check(server, TlsChannelCredentials.create(), "").warnings())
-                .singleElement()
-                .asString()
-                .contains("expired at");
+        ReloadableCredentials loaded =
+                ReloadableCredentials.behind(tls("expired").server());
+        TlsCredentials own = new TlsCredentials(loaded.keys(), loaded.trust());
+        assertThat(check(own, own, "").warnings()).singleElement().asString().contains("expired at");
     }
 
     @Test
@@ -147,7 +142,7 @@ class MemberCertificateCheckerTest {
         ReloadableCredentials credentials = files.load(clock);
         Supplier<String> reload = () -> {
             files.reload(credentials);
-            MemberCertificateChecker checked = check(credentials.server(), credentials.channel(true), "");
+            MemberCertificateChecker checked = check(credentials.current(false), credentials.current(true), "");
             return checked.expiry().orElseThrow() + " " + checked.warnings();
         };
         write(own, "member");

@@ -4,14 +4,13 @@ import dev.coracle.Consistency;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
+import dev.coracle.TlsFiles;
 import dev.coracle.codec.Dialect;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,19 +93,11 @@ final class LedMemstore {
         }
         String tls = options.get("--tls");
         if (tls != null) {
-            File authority = new File(tls, "ca.pem");
-            File certificate = new File(tls, "cert.pem");
-            File key = new File(tls, "key.pem");
-            builder.tls(
-                    TlsServerCredentials.newBuilder()
-                            .keyManager(certificate, key)
-                            .trustManager(authority)
-                            .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-                            .build(),
-                    TlsChannelCredentials.newBuilder()
-                            .keyManager(certificate, key)
-                            .trustManager(authority)
-                            .build());
+            try {
+                builder.tls(TlsFiles.of(Path.of(tls, "cert.pem"), Path.of(tls, "key.pem"), Path.of(tls, "ca.pem")));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
         return builder;
     }

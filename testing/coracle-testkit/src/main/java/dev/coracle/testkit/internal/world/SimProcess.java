@@ -15,7 +15,7 @@ import dev.coracle.testkit.internal.base.Coroutine;
 import dev.coracle.testkit.internal.base.EventQueue;
 import dev.coracle.testkit.internal.base.SimulatedBugError;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import io.grpc.ChannelCredentials;
+import dev.coracle.transport.grpc.TlsCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -134,12 +134,12 @@ public final class SimProcess {
                     }
 
                     @Override
-                    public Caller caller(@Nullable ChannelCredentials credentials) {
+                    public Caller caller(@Nullable TlsCredentials credentials) {
                         return caller(credentials, "");
                     }
 
                     @Override
-                    public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+                    public Caller caller(@Nullable TlsCredentials credentials, String clusterKind) {
                         return network.caller(SimProcess.this, clusterKind);
                     }
                 });

@@ -7,10 +7,11 @@ import dev.coracle.transport.grpc.internal.bundles.BatchResponseCollector;
 import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -151,10 +152,7 @@ final class SimulatedRpcConnection implements OutgoingCalls.Link {
             if (other == null) {
                 SimulatedRemoteCalls.serve(port, received.get(i), responder);
             } else {
-                responder.end(
-                        Status.FAILED_PRECONDITION.withDescription(GrpcStatusTranslator.OTHER_KIND + other),
-                        true,
-                        null);
+                responder.end(StatusCode.FAILED_PRECONDITION.withText(CallFailures.OTHER_KIND + other), true, null);
             }
         }
     }
@@ -210,7 +208,7 @@ final class SimulatedRpcConnection implements OutgoingCalls.Link {
 
         @Override
         public void answer(byte[] response) {
-            end(Status.OK, false, response);
+            end(CallStatus.OK, false, response);
         }
 
         @Override
@@ -220,15 +218,15 @@ final class SimulatedRpcConnection implements OutgoingCalls.Link {
 
         @Override
         public void refuse(String text) {
-            end(Status.ABORTED.withDescription(text), true, null);
+            end(StatusCode.ABORTED.withText(text), true, null);
         }
 
         @Override
         public void unknown(String text) {
-            end(Status.UNKNOWN.withDescription(text), false, null);
+            end(StatusCode.UNKNOWN.withText(text), false, null);
         }
 
-        void end(Status status, boolean refused, byte @Nullable [] response) {
+        void end(CallStatus status, boolean refused, byte @Nullable [] response) {
             if (!ended) {
                 ended = true;
                 bundle.add(CallPart.reply(number, status, refused, response));

@@ -2,11 +2,12 @@ package dev.coracle.transport.grpc.internal.bundles;
 
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -416,7 +417,7 @@ public final class OutgoingCalls {
             call.complete(reply.payload());
             return;
         }
-        CallException failure = GrpcStatusTranslator.toException(reply.status(), reply.refused(), true, address);
+        CallException failure = CallFailures.toException(reply.status(), reply.refused(), true, address);
         // Stop using the connection if it leads to another cluster, unless the node is a multi-group host. A host
         // reports "other cluster" for any group that it does not run, and the connection is still needed for its other
         // groups.
@@ -437,11 +438,11 @@ public final class OutgoingCalls {
 
     /** Fails the requests that have no reply, because the connection has ended, and refuses further ones. */
     public void failAll(String reason) {
-        failAll(Status.UNAVAILABLE.withDescription(reason));
+        failAll(StatusCode.UNAVAILABLE.withText(reason));
     }
 
     /** Fails the requests that have no reply with the given status, and refuses further ones. */
-    public void failAll(Status status) {
+    public void failAll(CallStatus status) {
         closeAndTakeUnanswered().forEach(call -> fail(call, status));
     }
 
@@ -472,9 +473,8 @@ public final class OutgoingCalls {
     }
 
     /** Fails a request. Returns false if it had already ended. */
-    private boolean fail(OutgoingRequest call, Status status) {
-        return call.completeExceptionally(
-                GrpcStatusTranslator.toException(status, false, call.mayHaveArrived(), address));
+    private boolean fail(OutgoingRequest call, CallStatus status) {
+        return call.completeExceptionally(CallFailures.toException(status, false, call.mayHaveArrived(), address));
     }
 
     /** Applies the action to all pending requests. Some completed requests may be included. */
@@ -543,7 +543,7 @@ public final class OutgoingCalls {
                 });
             }
             for (OutgoingRequest call : overdue) {
-                if (fail(call, Status.DEADLINE_EXCEEDED) && arrived == call.arrivalsBefore) {
+                if (fail(call, StatusCode.DEADLINE_EXCEEDED.withText("")) && arrived == call.arrivalsBefore) {
                     link.onSilence();
                 }
             }

@@ -4,17 +4,17 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.internal.bundles.BatchResponseCollector;
 import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
-import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
+import dev.coracle.transport.grpc.internal.frames.FrameStream;
+import dev.coracle.transport.grpc.internal.frames.ServerFrameStream;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of a connection that carries one caller's requests in Coracle's own framed protocol, many per frame.
+ * The server side of a connection that carries one caller's requests, many per frame.
  * Responses to a bundle (a batch of requests) are sent together, and all other responses are sent as soon as they are
  * ready. For backpressure, the next frame is read only after all requests of the current frame have been dispatched,
  * and only while the caller keeps reading the responses.
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A frame that is larger than a bundle contains one request, and counts toward the memory limit for requests as soon
  * as it begins to arrive. If it does not fit, the request is refused without being stored.
  */
-public final class IncomingCallStream extends ServerCall.Listener<byte[]> implements FramedServerCall.MessageLimiter {
+public final class IncomingCallStream implements ServerFrameStream.Listener {
     /** The interval between checks for silence. A connection is closed if a large request stalls for this long. */
     private static final Duration SILENCE_PERIOD = Duration.ofSeconds(30);
 
@@ -50,7 +50,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
     private final RpcService service;
     private final int maxFrameBytes;
     private final ConnectionScheduler timers;
-    private final ServerCall<byte[], LazilySerializedPayload> call;
+    private final FrameStream.Accepted call;
+    private final AcceptedConnection caller;
     private final ResponseBatcher replies;
 
     /** The number of requests without a reply. */
@@ -77,25 +78,27 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
             RequestDispatcher dispatcher,
             RpcService service,
             int maxFrameBytes,
-            ServerCall<byte[], LazilySerializedPayload> call) {
+            FrameStream.Accepted call,
+            AcceptedConnection caller) {
         this.threads = threads;
         this.dispatcher = dispatcher;
         this.service = service;
         this.maxFrameBytes = maxFrameBytes;
         timers = new NetworkTaskScheduler(threads);
         this.call = call;
-        // Treat a canceled call as writable, so that its queued replies are drained and their memory is freed.
-        replies = new ResponseBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
+        this.caller = caller;
+        // Treat a stream that has ended as writable, so that its queued replies are drained and their memory is freed.
+        replies = new ResponseBatcher(threads.control, () -> call.isReady() || call.hasEnded(), this::send);
         long seconds = SILENCE_PERIOD.toSeconds();
         silenceChecks = scheduler.scheduleWithFixedDelay(this::checkSilence, seconds, seconds, TimeUnit.SECONDS);
-        call.request(1);
+        call.request();
     }
 
     private void checkSilence() {
         int silentPeriods = silentChecks.getAndIncrement();
         boolean stalled = silentPeriods > 0 && reservedBytes.get() > 0;
         if (stalled || (silentPeriods >= MAX_IDLE_PERIODS && pending.get() == 0)) {
-            call.close(Status.UNAVAILABLE.withDescription("the connection was idle"), new Metadata());
+            call.end(StatusCode.UNAVAILABLE.withText("the connection was idle"));
         }
     }
 
@@ -129,7 +132,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
                     CallPart.reply(CallPart.firstNumberIn(head), RequestDispatcher.TOO_MANY_BYTES, true, null);
             dispatch(null, 0, () -> replies.send(List.of(refusal), true));
         } catch (IOException e) {
-            call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
+            call.end(StatusCode.INVALID_ARGUMENT.withText(e.getMessage()));
         }
     }
 
@@ -150,7 +153,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
                 dispatch(threads.handlers, parts.size(), afterRelease(frame.length, () -> dispatchParts(parts)));
             }
         } catch (CodecException e) {
-            call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
+            call.end(StatusCode.INVALID_ARGUMENT.withText(e.getMessage()));
         }
     }
 
@@ -172,8 +175,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
             throw new CodecException("CallParts.part", 0, "the first frame must state the caller's frame limit");
         }
         callerFrameLimit = parts.get(0).number();
-        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
-        call.request(1);
+        call.send(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        call.request();
     }
 
     private void dispatch(@Nullable Executor pool, int requests, Runnable handleAll) {
@@ -190,8 +193,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
     }
 
     private void dispatchParts(List<CallPart> requests) {
-        Connection connection = AcceptedConnection.describe(call.getAttributes());
-        AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
+        Connection connection = call.caller();
         for (CallPart request : requests) {
             byte[] payload = request.payload();
             dispatcher.handle(
@@ -200,8 +202,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
     }
 
     private void dispatchBundle(long firstNumber, List<CallRequest> requests) {
-        Connection connection = AcceptedConnection.describe(call.getAttributes());
-        AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
+        Connection connection = call.caller();
         BatchResponseCollector bundle =
                 new BatchResponseCollector(firstNumber, requests, timers, parts -> replies.send(parts, true));
         CallRequest checked = null;
@@ -218,7 +219,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
     }
 
     private void send(List<CallPart> frame) {
-        call.sendMessage(LazilySerializedPayload.of(
+        call.send(LazilySerializedPayload.of(
                 CallPart.CODEC,
                 frame,
                 () -> frame.forEach(part -> part.release().run())));
@@ -228,7 +229,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
     /** Resumes reading if all queued replies have been sent. */
     private void requestNextFrame() {
         if (replies.isEmpty() && call.isReady() && paused.compareAndSet(true, false)) {
-            call.request(1);
+            call.request();
         }
     }
 
@@ -246,13 +247,13 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
 
         @Override
         public void ended(
-                Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
+                CallStatus status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
             dispatcher.release(requestBytes);
             boolean last = pending.decrementAndGet() == 0;
             CallPart reply =
                     CallPart.reply(number, status, refused, response == null ? null : response.toByteArray(), release);
             if (reply.maxBytes() > callerFrameLimit) {
-                Status tooLong = Status.UNKNOWN.withDescription("the reply of " + reply.payload().length
+                CallStatus tooLong = StatusCode.UNKNOWN.withText("the reply of " + reply.payload().length
                         + " bytes exceeds the caller's limit of " + callerFrameLimit);
                 reply = CallPart.reply(number, tooLong, false, null, release);
             }
@@ -279,7 +280,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
 
     @Override
     public void onHalfClose() {
-        call.close(Status.OK, new Metadata());
+        call.end(CallStatus.OK);
     }
 
     @Override

@@ -7,8 +7,9 @@ import dev.coracle.transport.grpc.internal.port.PendingReplies;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
@@ -17,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A request that arrived over gRPC or over Coracle's own TCP protocol. Enforces the server's limits on pending
+ * A request that arrived in a frame or over gRPC. Enforces the server's limits on pending
  * requests, and completes the request exactly once.
  */
-final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
+public final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     private static final AtomicIntegerFieldUpdater<IncomingRequest> ENDED =
@@ -38,15 +39,15 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     /** The maximum size of a request that is kept in memory for a retry. Larger requests cannot be retried. */
     private static final int MAX_RETAINED_BYTES = 2 << 10;
 
-    private static final Status TOO_MANY_CLIENTS = Status.RESOURCE_EXHAUSTED.withDescription(
+    private static final CallStatus TOO_MANY_CLIENTS = StatusCode.RESOURCE_EXHAUSTED.withText(
             "the node cannot accept more client connections: share or close clients, or raise the node's"
                     + " limit of open files and its heap");
 
-    private static final Status NO_MEMORY = Status.RESOURCE_EXHAUSTED.withDescription(
+    private static final CallStatus NO_MEMORY = StatusCode.RESOURCE_EXHAUSTED.withText(
             "too many bytes of replies are queued for slow connections: send fewer requests"
                     + " concurrently, or raise the node's heap");
 
-    private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
+    private static final CallStatus SHARE_USED_UP = StatusCode.RESOURCE_EXHAUSTED.withText(
             "this group has used up its share of the host's pending requests: send it fewer requests concurrently");
 
     /** Limits how much of the server's capacity for pending requests a single Raft group may use. */
@@ -61,7 +62,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private final RequestDispatcher.Handler handler;
     private final Connection connection;
     private final @Nullable AcceptedConnection caller;
-    private final @Nullable Status clientRefusal;
+    private final @Nullable CallStatus clientRefusal;
     private final Shares shares;
     private final int maxResponseBytes;
     private final RequestDispatcher.Outcome outcome;
@@ -94,7 +95,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             RequestDispatcher.Handler handler,
             Connection connection,
             @Nullable AcceptedConnection caller,
-            @Nullable Status clientRefusal,
+            @Nullable CallStatus clientRefusal,
             Shares shares,
             int maxResponseBytes,
             RequestDispatcher.Outcome outcome) {
@@ -107,26 +108,26 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         this.outcome = outcome;
     }
 
-    boolean hasEnded() {
+    public boolean hasEnded() {
         return ended != 0;
     }
 
-    void handle(byte[] request) {
+    public void handle(byte[] request) {
         retained = request.length <= MAX_RETAINED_BYTES ? request : null;
         try {
             handler.handle(request, connection, this);
         } catch (CodecException e) {
-            refused(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+            refused(StatusCode.INVALID_ARGUMENT.withText(e.getMessage()));
         } catch (RuntimeException e) {
             LOG.error("a request from {} failed", connection.remote(), e);
-            failed(Status.UNKNOWN.withDescription("the node failed to process the request: " + e));
+            failed(StatusCode.UNKNOWN.withText("the node failed to process the request: " + e));
         }
     }
 
     @Override
     public boolean admit(boolean member, boolean essential) {
         reserved = member || essential;
-        Status refusal = refusal(member, essential);
+        CallStatus refusal = refusal(member, essential);
         if (refusal != null) {
             refused(refusal);
         }
@@ -157,7 +158,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         }
     }
 
-    private @Nullable Status refusal(boolean member, boolean essential) {
+    private @Nullable CallStatus refusal(boolean member, boolean essential) {
         if (caller == null) {
             return TOO_MANY_CLIENTS;
         }
@@ -180,8 +181,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         } else if (!maybeSend(response, account)) {
             account.dropped(response.size(), reserved);
             // The reply was dropped, but the request has taken effect. Report an unknown outcome rather than a refusal.
-            failed(Status.UNKNOWN.withDescription("the request was handled, but its reply of " + response.size()
-                    + " bytes was dropped, because " + NO_MEMORY.getDescription()));
+            failed(StatusCode.UNKNOWN.withText("the request was handled, but its reply of " + response.size()
+                    + " bytes was dropped, because " + NO_MEMORY.text()));
         }
     }
 
@@ -191,7 +192,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         if (response.size() > maxResponseBytes) {
             // The response is too large to send. The request was read-only, so it is safe to report it as refused. A
             // retry is pointless, because its response would be just as large.
-            refused(Status.ABORTED.withDescription(tooLarge(response) + "; ask for less"));
+            refused(StatusCode.ABORTED.withText(tooLarge(response) + "; ask for less"));
             return;
         } else if (account == null) {
             sendUncounted(response);
@@ -228,16 +229,16 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     private void sendUncounted(LazilySerializedPayload response) {
         if (response.size() > maxResponseBytes) {
-            failed(Status.UNKNOWN.withDescription(tooLarge(response)));
+            failed(StatusCode.UNKNOWN.withText(tooLarge(response)));
         } else {
-            end(Status.OK, response, false, CallPart.NO_RELEASE);
+            end(CallStatus.OK, response, false, CallPart.NO_RELEASE);
         }
     }
 
     private boolean maybeSend(LazilySerializedPayload response, PendingReplies account) {
         Runnable release = account.reserve(response.size(), reserved);
         if (release != null) {
-            end(Status.OK, response, false, release);
+            end(CallStatus.OK, response, false, release);
         }
         return release != null;
     }
@@ -255,16 +256,16 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     @Override
-    public void refused(Status status) {
+    public void refused(CallStatus status) {
         end(status, null, true, CallPart.NO_RELEASE);
     }
 
     @Override
-    public void failed(Status status) {
+    public void failed(CallStatus status) {
         end(status, null, false, CallPart.NO_RELEASE);
     }
 
-    private void end(Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
+    private void end(CallStatus status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
         if (!ENDED.compareAndSet(this, 0, 1)) {
             release.run();
             return;

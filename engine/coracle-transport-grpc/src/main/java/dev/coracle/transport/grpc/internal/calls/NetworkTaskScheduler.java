@@ -2,7 +2,6 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import io.grpc.Deadline;
 
 /**
  * Provides the clock and the timers for request batching, and runs their tasks on the transport's pool for non-blocking
@@ -11,7 +10,7 @@ import io.grpc.Deadline;
 record NetworkTaskScheduler(NetworkThreads threads) implements ConnectionScheduler {
     @Override
     public long nanoTime() {
-        return Deadline.getSystemTicker().nanoTime();
+        return NetworkThreads.nanoTime();
     }
 
     @Override

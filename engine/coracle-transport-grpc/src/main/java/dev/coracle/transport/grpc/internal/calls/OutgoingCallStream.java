@@ -1,21 +1,19 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.ClientFrameStream;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.ClientCall;
-import io.grpc.Deadline;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * has responded to the greeting, so they have certainly not been sent if the connection cannot be opened. A stream that
  * failed or became idle is never reused.
  */
-final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements OutgoingCalls.Link {
+final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCalls.Link {
     /** Handles the events of a client's streams. */
     interface Owner {
         /** Called once for each request that {@link #call} has accepted, when that request ends. */
@@ -38,8 +36,9 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
         void onOpened(String address, @Nullable SocketAddress remote);
 
-        /** Sends a request through gRPC, because the node has closed the connection without a greeting. */
-        CompletableFuture<byte[]> callByGrpc(String address, CallRequest request, Duration timeout);
+        /** Returns the caller that tries a node that has closed a connection without a greeting, or null if there is none. */
+        @Nullable
+        UnaryCaller fallback();
     }
 
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
@@ -53,7 +52,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     private final Dialer dialer;
     private final String address;
     private final long generation;
-    private final FramedClientCall call;
+    private final ClientFrameStream call;
     private final int maxFrameBytes;
     private final Owner owner;
     private final OutgoingCalls calls;
@@ -64,8 +63,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     /** The delay before the next stream to the same address connects, if this one cannot be opened. */
     private final long backoffMillis;
 
-    /** The time before which the next stream must not connect, or null if it need not wait. */
-    private volatile @Nullable Deadline retry;
+    /** The time before which the next stream must not connect. */
+    private volatile long retryNanos = NetworkThreads.nanoTime();
 
     private volatile boolean greeted;
 
@@ -89,25 +88,25 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         this.address = address;
         generation = dialer.generation();
         this.maxFrameBytes = ResponseBatcher.frameLimit(maxFrameBytes);
-        call = dialer.newFramedCall(address, null, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
+        call = dialer.newStream(address, null, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
         this.owner = owner;
         calls = new OutgoingCalls(address, this, new NetworkTaskScheduler(threads));
         idle = new ProgressWatchdog(threads.timer, MAX_IDLE, this::retire);
-        Deadline start = predecessor == null ? null : predecessor.retry;
-        if (predecessor == null || start == null || start.isExpired()) {
+        long waitNanos = predecessor == null ? 0 : predecessor.retryNanos - NetworkThreads.nanoTime();
+        if (predecessor == null || waitNanos <= 0) {
             backoffMillis = FIRST_BACKOFF_MILLIS;
             threads.timer.later(this::connect, 0);
         } else {
             backoffMillis = Math.min(2 * predecessor.backoffMillis, MAX_BACKOFF_MILLIS);
-            threads.timer.later(this::connect, start.timeRemaining(TimeUnit.MILLISECONDS));
+            threads.timer.later(this::connect, TimeUnit.NANOSECONDS.toMillis(waitNanos));
         }
     }
 
     private void connect() {
         call.onPartialFrame(calls::onPartialFrame);
-        call.request(1);
-        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
-        call.start(this, new Metadata());
+        call.request();
+        call.send(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        call.start(this);
         threads.timer.later(
                 () -> {
                     if (!greeted) {
@@ -131,8 +130,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     /** Returns whether the stream has no further use, not even to delay its successor. */
     boolean isObsolete() {
-        Deadline next = retry;
-        return retired && (next == null || next.isExpired());
+        return retired && NetworkThreads.nanoTime() - retryNanos >= 0;
     }
 
     /**
@@ -158,7 +156,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     @Override
     public void send(List<CallPart> frame) {
         idle.progressed();
-        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, frame));
+        call.send(LazilySerializedPayload.of(CallPart.CODEC, frame));
     }
 
     @Override
@@ -200,14 +198,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         retired = true;
         if (ended.compareAndSet(false, true)) {
             idle.stop();
-            call.cancel(null, null);
+            call.cancel();
             threads.control.execute(endRequests);
         }
     }
 
     @Override
     public void onMessage(byte[] frame) {
-        call.request(1);
+        call.request();
         List<CallPart> replies;
         try {
             replies = CallPart.CODEC.decode(frame);
@@ -244,17 +242,21 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     @Override
-    public void onClose(Status status, Metadata trailers) {
+    public void onClose(CallStatus status) {
         if (greeted) {
             // Use only the text of the status. Its code describes the connection, and does not tell whether the
             // requests already sent were executed.
-            end(GrpcStatusTranslator.text(status));
+            end(CallFailures.text(status));
             return;
         }
-        retry = Deadline.after(backoffMillis, TimeUnit.MILLISECONDS);
+        retryNanos = NetworkThreads.nanoTime() + TimeUnit.MILLISECONDS.toNanos(backoffMillis);
         dialer.checkLinkage(status);
-        if (call.wasConnected() && !TlsFailureMessages.isAboutCertificate(status.getCause())) {
-            end(() -> calls.handOver((request, timeout) -> owner.callByGrpc(address, request, timeout)));
+        UnaryCaller fallback = owner.fallback();
+        CallException unlinked = threads.linkageFailure(false);
+        if (unlinked != null) {
+            end(() -> calls.handOver((request, timeout) -> CompletableFuture.failedFuture(unlinked)));
+        } else if (fallback != null && call.wasConnected() && !TlsFailureMessages.isAboutCertificate(status.cause())) {
+            end(() -> calls.handOver((request, timeout) -> fallback.call(address, request, timeout, () -> {})));
         } else {
             end(() -> calls.failAll(status));
         }

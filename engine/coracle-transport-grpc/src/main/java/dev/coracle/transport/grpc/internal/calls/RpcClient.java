@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.calls;
 
-import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
@@ -11,8 +10,6 @@ import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Iterator;
@@ -25,8 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to other nodes over frame connections, and through gRPC to nodes that turn out to accept no frames.
- * Thread-safe.
+ * Sends requests to other nodes over frame connections, and through gRPC, if it is available, to nodes that turn
+ * out to accept no frames. Thread-safe.
  */
 public final class RpcClient implements OutgoingCallStream.Owner {
     /** The maximum number of addresses to which connections are kept. */
@@ -50,7 +47,7 @@ public final class RpcClient implements OutgoingCallStream.Owner {
     private final Map<String, OutgoingCallStream> largeStreams = new ConcurrentHashMap<>();
 
     private final DnsChangeDetector names;
-    private final UnaryCallSender unaryCalls;
+    private volatile @Nullable UnaryCaller unaryCalls;
 
     private volatile boolean onlyGrpc;
     private boolean closed;
@@ -63,7 +60,7 @@ public final class RpcClient implements OutgoingCallStream.Owner {
         this.maxCalls = maxCalls;
         names = new DnsChangeDetector(
                 threads.timer, dialer, address -> streamsTo(address).anyMatch(stream -> !stream.isRetired()));
-        unaryCalls = new UnaryCallSender(threads, dialer, names);
+
         dialer.onForget(address -> streamsTo(address).forEach(OutgoingCallStream::retire));
     }
 
@@ -76,9 +73,14 @@ public final class RpcClient implements OutgoingCallStream.Owner {
         return streamsTo(address).anyMatch(stream -> stream.isReceiving(withinNanos));
     }
 
-    /** Sends all later requests through gRPC, as a member in raftify's dialect does. */
-    public void useOnlyGrpc() {
-        onlyGrpc = true;
+    /**
+     * Lets this client use gRPC. Must be called before the first request.
+     *
+     * @param always whether to use it for all requests, as a member in raftify's dialect does
+     */
+    public void useGrpc(UnaryCaller caller, boolean always) {
+        unaryCalls = caller;
+        onlyGrpc = always;
     }
 
     /**
@@ -94,13 +96,12 @@ public final class RpcClient implements OutgoingCallStream.Owner {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
         CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request), clusterKind);
-        if (onlyGrpc || unaryCalls.isRequiredFor(address) || threads.linkageFailure() != null) {
-            return unary(
-                    address,
-                    GrpcMethods.CALL,
-                    LazilySerializedPayload.of(CallRequest.CODEC, call),
-                    timeout,
-                    bytes -> bytes);
+        UnaryCaller unary = unaryCalls;
+        if (unary != null && (onlyGrpc || unary.isRequiredFor(address))) {
+            CallException refusal = admit(address, request.length);
+            return refusal == null
+                    ? unary.call(address, call, timeout, release)
+                    : CompletableFuture.failedFuture(refusal);
         }
         boolean small = request.length <= CallPart.FRAME_BYTES / 2;
         Map<String, OutgoingCallStream> streams = small ? smallStreams : largeStreams;
@@ -154,14 +155,8 @@ public final class RpcClient implements OutgoingCallStream.Owner {
     }
 
     @Override
-    public CompletableFuture<byte[]> callByGrpc(String address, CallRequest call, Duration timeout) {
-        return unaryCalls.call(
-                address,
-                GrpcMethods.CALL,
-                LazilySerializedPayload.of(CallRequest.CODEC, call),
-                timeout,
-                bytes -> bytes,
-                () -> {});
+    public @Nullable UnaryCaller fallback() {
+        return unaryCalls;
     }
 
     /**
@@ -189,9 +184,14 @@ public final class RpcClient implements OutgoingCallStream.Owner {
 
     /**
      * Checks a new request against the limits on request size and pending requests. If the request is allowed, counts
-     * it as pending and returns null. Otherwise returns the exception with which it must fail.
+     * it as pending until {@link #onCallEnded}, and returns null. Otherwise returns the exception with which it must
+     * fail.
      */
-    private @Nullable CallException admit(String address, int bytes) {
+    public @Nullable CallException admit(String address, int bytes) {
+        CallException unlinked = threads.linkageFailure(false);
+        if (unlinked != null) {
+            return unlinked;
+        }
         if (bytes > maxRequestBytes) {
             return new CallException(
                     CallException.Kind.REFUSED,
@@ -216,28 +216,15 @@ public final class RpcClient implements OutgoingCallStream.Owner {
     }
 
     /** Cancels all call streams and their pending requests, and opens no new ones. */
-    public void closeStreams() {
+    public void close(long timeoutMillis) {
         synchronized (this) {
             closed = true;
         }
         smallStreams.values().forEach(stream -> stream.end(CLOSED));
         largeStreams.values().forEach(stream -> stream.end(CLOSED));
-    }
-
-    /** Decodes the bytes of a reply. */
-    public interface Decoder<T> {
-        T decode(byte[] bytes) throws CodecException;
-    }
-
-    public <T> CompletableFuture<T> unary(
-            String address,
-            GrpcMethods.Method method,
-            LazilySerializedPayload request,
-            Duration timeout,
-            Decoder<T> decoder) {
-        CallException refusal = admit(address, request.size());
-        return refusal == null
-                ? unaryCalls.call(address, method, request, timeout, decoder, release)
-                : CompletableFuture.failedFuture(refusal);
+        UnaryCaller unary = unaryCalls;
+        if (unary != null) {
+            unary.close(timeoutMillis);
+        }
     }
 }

@@ -1,30 +1,31 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.spi.Admission;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler} of its group. */
 public final class RpcService implements RequestDispatcher.Handler {
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final LocalGroupRegistry groups;
 
-    public RpcService(GrpcSettings config, LocalGroupRegistry groups) {
+    public RpcService(TcpSettings config, LocalGroupRegistry groups) {
         this.config = config;
         this.groups = groups;
     }
@@ -53,10 +54,10 @@ public final class RpcService implements RequestDispatcher.Handler {
     RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
         LocalGroupRegistration group = groups.ofCluster(request.clusterId());
         if (group == null) {
-            Status unknown = unknownCluster(request.clusterId());
+            CallStatus unknown = unknownCluster(request.clusterId());
             return (payload, same, reply) -> reply.refused(unknown);
         }
-        Status refusal;
+        CallStatus refusal;
         try {
             refusal = refusal(request, group, connection);
         } catch (RuntimeException e) {
@@ -86,31 +87,31 @@ public final class RpcService implements RequestDispatcher.Handler {
      * Returns the error for a request with an unknown cluster ID. A host cannot tell whether the ID belongs to another
      * cluster, or to a group that runs only on other hosts. Its error message therefore mentions both cases.
      */
-    private Status unknownCluster(long clusterId) {
+    private CallStatus unknownCluster(long clusterId) {
         String text = PeerHandshakeValidator.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
                 .text();
-        return Status.FAILED_PRECONDITION.withDescription(
+        return StatusCode.FAILED_PRECONDITION.withText(
                 config.host ? text + ", and no group with that cluster id runs on this host" : text);
     }
 
-    private @Nullable Status refusal(CallRequest request, LocalGroupRegistration group, Connection connection) {
+    private @Nullable CallStatus refusal(CallRequest request, LocalGroupRegistration group, Connection connection) {
         Admission admission = config.admission;
         // Check that this cluster runs the kind of application that the caller expects. Only requests to the main
         // (root) Raft group need this check, because a caller must ask that group before it can address any other.
         Verdict kind =
                 group.id == LocalGroupRegistration.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
-            return Status.FAILED_PRECONDITION.withDescription(GrpcStatusTranslator.OTHER_KIND + kind.text());
+            return StatusCode.FAILED_PRECONDITION.withText(CallFailures.OTHER_KIND + kind.text());
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
             // Reject a nonzero member ID whose host part (the lower 32 bits) is 0. The admission check would take the
             // sender for a client, but the handler would then trust it as a member.
-            return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
+            return StatusCode.PERMISSION_DENIED.withText("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }
         Verdict verdict = admission.admitCall(node, request.kind(), connection);
-        return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
+        return verdict.isAccepted() ? null : StatusCode.PERMISSION_DENIED.withText(verdict.text());
     }
 
     private static CallHandler.Responder responder(RequestDispatcher.Reply reply) {
@@ -132,12 +133,12 @@ public final class RpcService implements RequestDispatcher.Handler {
 
             @Override
             public void refuse(String text) {
-                reply.refused(Status.ABORTED.withDescription(text));
+                reply.refused(StatusCode.ABORTED.withText(text));
             }
 
             @Override
             public void unknown(String text) {
-                reply.failed(Status.UNKNOWN.withDescription(text));
+                reply.failed(StatusCode.UNKNOWN.withText(text));
             }
         };
     }

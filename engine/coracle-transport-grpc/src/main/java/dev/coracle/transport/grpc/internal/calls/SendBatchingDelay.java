@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.calls;
 
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
-import io.grpc.Deadline;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -27,26 +27,26 @@ final class SendBatchingDelay {
      * The time until which the sender thread sends immediately, instead of yielding the CPU so that other threads can
      * queue more data.
      */
-    private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
+    private long pauseEndNanos = NetworkThreads.nanoTime();
 
     /**
      * Yields the CPU repeatedly, for as long as other threads keep queuing data and less than a full frame is queued.
      */
     @SuppressWarnings("ThreadPriorityCheck") // Thread.yield() affects only frame sizes, not correctness.
     void await(LongSupplier queuedBytes, long fullBytes) {
-        if (!pauseEnd.isExpired()) {
+        long startNanos = NetworkThreads.nanoTime();
+        if (startNanos - pauseEndNanos < 0) {
             return;
         }
-        Deadline slow = Deadline.after(SLOW_YIELD_NANOS, TimeUnit.NANOSECONDS);
+
         long seen = 0;
         for (long bytes = queuedBytes.getAsLong(); bytes > seen && bytes < fullBytes; bytes = queuedBytes.getAsLong()) {
             seen = bytes;
             Thread.yield();
-            if (slow.isExpired()) {
+            long tookNanos = NetworkThreads.nanoTime() - startNanos;
+            if (tookNanos >= SLOW_YIELD_NANOS) {
                 if (queuedBytes.getAsLong() < CallPart.FRAME_BYTES / 2) {
-                    long tookNanos = SLOW_YIELD_NANOS - slow.timeRemaining(TimeUnit.NANOSECONDS);
-                    long pauseNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
-                    pauseEnd = Deadline.after(pauseNanos, TimeUnit.NANOSECONDS);
+                    pauseEndNanos = startNanos + tookNanos + Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
                 }
                 return;
             }

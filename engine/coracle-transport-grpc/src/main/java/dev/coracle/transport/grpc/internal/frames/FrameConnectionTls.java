@@ -1,12 +1,8 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.TlsCredentials;
 import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
-import dev.coracle.transport.grpc.internal.tls.SupportedCredentials;
-import io.grpc.ChannelCredentials;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.TlsServerCredentials;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -15,19 +11,14 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.Executor;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides TLS for a {@link FrameConnection}, with the same certificates that gRPC uses. A client selects the frame
+ * Provides TLS for a {@link FrameConnection}. A client selects the frame
  * protocol through ALPN (RFC 7301). The server searches the ClientHello for that protocol before it starts a TLS
  * handshake, because gRPC connections must be left to gRPC's own TLS handler.
  */
@@ -53,80 +44,26 @@ public final class FrameConnectionTls {
     /** The credentials' trust manager if it supports revoking certificate authorities, or else null. */
     public final @Nullable RevocableTrust revocable;
 
-    private FrameConnectionTls(SslContext context, @Nullable List<TrustManager> trusted) {
-        this.context = context;
-        revocable = trusted != null && trusted.get(0) instanceof RevocableTrust trust ? trust : null;
-    }
-
-    /**
-     * Creates the server-side TLS configuration, or returns null for plaintext.
-     *
-     * @throws IllegalArgumentException if the credentials are invalid, or of an unsupported type
-     */
-    public static @Nullable FrameConnectionTls of(ServerCredentials credentials) {
-        TlsServerCredentials tls = SupportedCredentials.tlsOf(credentials);
-        if (tls == null) {
-            return null;
-        }
-        List<KeyManager> keys = tls.getKeyManagers();
+    private FrameConnectionTls(SslContextBuilder builder, TlsCredentials credentials) {
         try {
-            SslContextBuilder builder = keys != null
-                    ? SslContextBuilder.forServer(keys.get(0))
-                    : SslContextBuilder.forServer(
-                            stream(tls.getCertificateChain()),
-                            stream(tls.getPrivateKey()),
-                            tls.getPrivateKeyPassword());
-            builder.clientAuth(ClientAuth.valueOf(tls.getClientAuth().name()));
-            return new FrameConnectionTls(
-                    build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
+            context = builder.trustManager(credentials.trustManager())
+                    .sslProvider(SslProvider.JDK)
+                    .build();
         } catch (IOException | RuntimeException e) {
-            throw invalid(e);
+            throw new IllegalArgumentException("tls: the credentials are invalid: " + e.getMessage(), e);
         }
+        revocable = RevocableTrust.of(credentials.trustManager());
     }
 
-    /**
-     * Creates the client-side TLS configuration, or returns null for plaintext.
-     *
-     * @throws IllegalArgumentException if the credentials are invalid, or of an unsupported type
-     */
-    public static @Nullable FrameConnectionTls of(ChannelCredentials credentials) {
-        TlsChannelCredentials tls = SupportedCredentials.tlsOf(credentials);
-        if (tls == null) {
-            return null;
-        }
-        List<KeyManager> keys = tls.getKeyManagers();
-        try {
-            SslContextBuilder builder = SslContextBuilder.forClient();
-            if (keys != null) {
-                builder.keyManager(keys.get(0));
-            } else if (tls.getPrivateKey() != null) {
-                builder.keyManager(
-                        stream(tls.getCertificateChain()), stream(tls.getPrivateKey()), tls.getPrivateKeyPassword());
-            }
-            return new FrameConnectionTls(
-                    build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
-        } catch (IOException | RuntimeException e) {
-            throw invalid(e);
-        }
+    /** Creates the configuration of a port, which requires client certificates. */
+    public static FrameConnectionTls forServer(TlsCredentials credentials) {
+        return new FrameConnectionTls(
+                SslContextBuilder.forServer(credentials.keyManager()).clientAuth(ClientAuth.REQUIRE), credentials);
     }
 
-    private static IllegalArgumentException invalid(Exception cause) {
-        return new IllegalArgumentException("tls: the credentials are invalid: " + cause.getMessage(), cause);
-    }
-
-    private static SslContext build(
-            SslContextBuilder builder, @Nullable List<TrustManager> trusted, byte @Nullable [] roots)
-            throws IOException {
-        if (trusted != null) {
-            builder.trustManager(trusted.get(0));
-        } else if (roots != null) {
-            builder.trustManager(stream(roots));
-        }
-        return builder.sslProvider(SslProvider.JDK).build();
-    }
-
-    private static InputStream stream(byte[] bytes) {
-        return new ByteArrayInputStream(bytes);
+    /** Creates the configuration of outgoing connections. */
+    public static FrameConnectionTls forClient(TlsCredentials credentials) {
+        return new FrameConnectionTls(SslContextBuilder.forClient().keyManager(credentials.keyManager()), credentials);
     }
 
     /** Whether the first TLS record has arrived completely. */

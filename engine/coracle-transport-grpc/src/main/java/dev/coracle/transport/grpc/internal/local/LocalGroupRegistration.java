@@ -19,7 +19,7 @@ public final class LocalGroupRegistration {
 
     /**
      * The ID that identifies this group in messages between hosts. It is used only on the wire: the group's own node
-     * and snapshot store know the group as {@link GrpcSettings#group}.
+     * and snapshot store know the group as {@link TcpSettings#group}.
      */
     public final long id;
 
@@ -33,7 +33,7 @@ public final class LocalGroupRegistration {
     public final @Nullable GroupRequestQuota requests;
 
     LocalGroupRegistration(
-            GrpcSettings config,
+            TcpSettings config,
             long id,
             long member,
             long clusterId,

@@ -5,7 +5,8 @@ import static dev.coracle.node.transport.TransportSettingsValidator.require;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -18,14 +19,14 @@ public final class LocalGroupRegistry {
     /** The transport's main Raft group. Message delivery to it starts and stops with the transport. */
     public final LocalGroupRegistration root;
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
 
     // The groups by group ID and by cluster ID. Both maps are modified under this object's lock, and read without the
     // lock.
     private final Map<Long, LocalGroupRegistration> byId = new ConcurrentHashMap<>();
     private final Map<Long, LocalGroupRegistration> byClusterId = new ConcurrentHashMap<>();
 
-    public LocalGroupRegistry(GrpcSettings config) {
+    public LocalGroupRegistry(TcpSettings config) {
         this.config = config;
         root = new LocalGroupRegistration(
                 config, LocalGroupRegistration.ROOT, config.id, config.clusterId, config.snapshots, config.callHandler);
@@ -78,17 +79,17 @@ public final class LocalGroupRegistry {
     }
 
     /** Returns why a message received from the node {@code sender} is invalid, or null if it is valid. */
-    public @Nullable Status fault(Message message, long sender) {
+    public @Nullable CallStatus fault(Message message, long sender) {
         if (message.type().isLocal()) {
-            return Status.INVALID_ARGUMENT.withDescription(
+            return StatusCode.INVALID_ARGUMENT.withText(
                     "Message.type: " + message.type().etcdName() + " is a local message and must not be sent");
         }
         if (config.nodeOf(message.from()) != sender) {
-            return Status.INVALID_ARGUMENT.withDescription("Message.from: " + Long.toUnsignedString(message.from())
+            return StatusCode.INVALID_ARGUMENT.withText("Message.from: " + Long.toUnsignedString(message.from())
                     + " is not the sender " + Long.toUnsignedString(sender));
         }
         if (config.nodeOf(message.to()) != config.id) {
-            return Status.INVALID_ARGUMENT.withDescription("Message.to: " + Long.toUnsignedString(message.to())
+            return StatusCode.INVALID_ARGUMENT.withText("Message.to: " + Long.toUnsignedString(message.to())
                     + " is not this node, " + Long.toUnsignedString(config.id));
         }
         return null;

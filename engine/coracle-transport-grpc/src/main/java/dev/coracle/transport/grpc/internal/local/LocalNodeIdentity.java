@@ -7,11 +7,11 @@ import java.util.List;
 /** The information about this node that its handshakes send to peers. Thread-safe. */
 public final class LocalNodeIdentity {
     public final InetSocketAddress listenAddress;
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private volatile String address = "";
     private volatile List<Long> starts = List.of();
 
-    public LocalNodeIdentity(GrpcSettings config) {
+    public LocalNodeIdentity(TcpSettings config) {
         this.config = config;
         listenAddress = new InetSocketAddress(config.listenAddress.host(), config.listenAddress.port());
     }

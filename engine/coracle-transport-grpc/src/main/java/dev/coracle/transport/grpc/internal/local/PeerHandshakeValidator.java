@@ -7,7 +7,6 @@ import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import io.grpc.Attributes;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,9 +29,9 @@ public final class PeerHandshakeValidator {
         }
     });
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
 
-    public PeerHandshakeValidator(GrpcSettings config) {
+    public PeerHandshakeValidator(TcpSettings config) {
         this.config = config;
     }
 
@@ -50,10 +49,9 @@ public final class PeerHandshakeValidator {
      * Checks a peer's handshake. If it is accepted, the connection counts toward the server's limit on connections from
      * cluster members, instead of the limit for clients.
      */
-    public Verdict checkHandshake(Handshake handshake, Attributes attributes) {
-        Verdict verdict = verdictFor(handshake, AcceptedConnection.describe(attributes));
-        AcceptedConnection caller = attributes.get(AcceptedConnection.KEY);
-        if (verdict.isAccepted() && caller != null) {
+    public Verdict checkHandshake(Handshake handshake, Connection connection, AcceptedConnection caller) {
+        Verdict verdict = verdictFor(handshake, connection);
+        if (verdict.isAccepted()) {
             caller.place().admitMember();
         }
         return verdict;
@@ -120,7 +118,7 @@ public final class PeerHandshakeValidator {
     }
 
     private boolean isOtherSort(Handshake handshake) {
-        return config.host != (handshake.group() == GrpcSettings.ALL_GROUPS);
+        return config.host != (handshake.group() == TcpSettings.ALL_GROUPS);
     }
 
     /**

@@ -2,30 +2,20 @@ package dev.coracle.transport.grpc.internal.port;
 
 import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
-import io.grpc.Attributes;
-import io.grpc.Grpc;
-import io.grpc.ServerTransportFilter;
-import java.net.Socket;
-import java.net.SocketAddress;
 import java.nio.channels.SocketChannel;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The open connections of a port. This class is also a gRPC transport filter, which adds each call's
- * {@link AcceptedConnection} to the call's attributes.
- */
-public final class AcceptedConnections extends ServerTransportFilter {
-    private record Endpoints(
-            @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
+/** The open connections of a port. */
+public final class AcceptedConnections {
 
     private final ReplyMemoryLimiter budget;
     private final SingleThreadScheduler scheduler;
     private final Executor handlers;
     private final ConnectionLimit limit;
-    private final Map<Endpoints, AcceptedConnection> open = new ConcurrentHashMap<>();
+    private final Set<AcceptedSocket> open = ConcurrentHashMap.newKeySet();
 
     public AcceptedConnections(
             int maxConnections, ReplyMemoryLimiter budget, SingleThreadScheduler scheduler, Executor handlers) {
@@ -57,24 +47,13 @@ public final class AcceptedConnections extends ServerTransportFilter {
         }
         PendingReplies replies = new PendingReplies(budget, scheduler, handlers, socket::abort);
         AcceptedConnection caller = new AcceptedConnection(socket, place, replies);
-        Socket addresses = raw.socket();
-        Endpoints endpoints = new Endpoints(addresses.getLocalSocketAddress(), addresses.getRemoteSocketAddress());
-        open.put(endpoints, caller);
+        open.add(socket);
         socket.onClose(() -> {
-            open.remove(endpoints, caller);
+            open.remove(socket);
             place.release();
             replies.close();
         });
         return caller;
-    }
-
-    @Override
-    public Attributes transportReady(Attributes attributes) {
-        AcceptedConnection caller = open.get(new Endpoints(
-                attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
-        return caller == null
-                ? attributes
-                : attributes.toBuilder().set(AcceptedConnection.KEY, caller).build();
     }
 
     /**
@@ -83,7 +62,7 @@ public final class AcceptedConnections extends ServerTransportFilter {
      * after a new node has started to listen on this port.
      */
     public void close() {
-        open.values().forEach(caller -> caller.socket().close());
+        open.forEach(AcceptedSocket::close);
         limit.close();
     }
 }

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** An accepted socket that any thread can close, even during its handover from {@link ProtocolDetector} to gRPC. */
-final class AcceptedSocket {
+public final class AcceptedSocket {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
-    final SocketChannel raw;
+    public final SocketChannel raw;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     // attach() writes "owner" and then reads "aborted", while abort() writes "aborted" and then reads "owner". If they
@@ -27,12 +27,12 @@ final class AcceptedSocket {
     }
 
     /** Runs a task once the socket is closed. */
-    void onClose(Runnable task) {
+    public void onClose(Runnable task) {
         var unused = closed.thenRun(task);
     }
 
     /** Records the channel that now owns the socket. Called on that channel's event loop. */
-    void attach(Channel channel) {
+    public void attach(Channel channel) {
         owner = channel;
         channel.closeFuture().addListener(done -> closed.complete(true));
         if (aborted) {

@@ -1,22 +1,18 @@
 package dev.coracle.transport.grpc.internal.port;
 
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
-import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.frames.ThreadSafeSocketChannel;
+import dev.coracle.transport.grpc.internal.spi.Connection;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
 import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
-import io.grpc.Attributes;
-import io.grpc.Grpc;
+import dev.coracle.transport.grpc.internal.wire.SenderLevel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -26,21 +22,17 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the first bytes of each incoming connection, and hands the connection to gRPC or to a {@link FramedService}.
+ * Reads the first bytes of each incoming connection, and hands the connection to a {@link FramedService} or to gRPC.
  * Connections with any other protocol, such as those of port scanners, are closed with one warning per host and reason
- * (see {@link WarningDeduplicator}), whereas gRPC would log a stack trace for each.
+ * (see {@link WarningDeduplicator}).
  *
- * <p>For gRPC, the socket is wrapped in a new Netty channel that replays the bytes already read. The original channel
- * cannot be used, because gRPC would not see the start of the connection and would close it.
  */
 public final class ProtocolDetector {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
@@ -52,11 +44,15 @@ public final class ProtocolDetector {
     private static final byte[] TLS = {22, 3};
 
     private static final long ACCEPT_PAUSE_MILLIS = 2;
-    private static final int GRPC_READ_BYTES = 16 << 10;
 
-    private final EventLoopGroup eventLoops;
+    private static final String WITHOUT_GRPC =
+            "it begins with gRPC. For raftify's members and tools, add the dependency"
+                    + " dev.coracle:coracle-transport-grpc. If it runs Coracle and never connects, "
+                    + SenderLevel.OUTDATED;
+
+    private final NetworkThreads threads;
     private final Duration handshakeTimeout;
-    private final BooleanSupplier isClosed;
+    private final @Nullable GrpcAcceptor grpc;
     private final @Nullable FrameConnectionTls tls;
     private final AcceptedConnections connections;
     private final byte[] grpcPrefix;
@@ -66,27 +62,27 @@ public final class ProtocolDetector {
 
     /**
      * Creates a detector for one port.
-     *
+     * @param grpc the server for gRPC, or null if there is none
      * @param tls the TLS settings for frame connections, or null if the port is plaintext
      * @param framed the services of frame connections, whose prefaces must all have the same length
      */
     public ProtocolDetector(
-            EventLoopGroup eventLoops,
+            NetworkThreads threads,
             Duration handshakeTimeout,
-            BooleanSupplier isClosed,
+            @Nullable GrpcAcceptor grpc,
             @Nullable FrameConnectionTls tls,
             AcceptedConnections connections,
             List<FramedService> framed) {
-        this.eventLoops = eventLoops;
+        this.threads = threads;
         this.handshakeTimeout = handshakeTimeout;
-        this.isClosed = isClosed;
+        this.grpc = grpc;
         this.tls = tls;
         this.connections = connections;
         this.framed = framed;
         grpcPrefix = tls == null ? HTTP2 : TLS;
     }
 
-    /** Creates gRPC's listening channel, which passes every connection through this detector first. */
+    /** Creates the listening channel, which passes every connection through this detector first. */
     public NioServerSocketChannel newServerChannel() {
         return new NioServerSocketChannel() {
             @Override
@@ -102,8 +98,7 @@ public final class ProtocolDetector {
                 if (caller != null) {
                     detect(this, caller);
                 }
-                // Tell Netty that no connection was accepted. The detector hands the connection to gRPC later, if it
-                // turns out to use gRPC.
+                // Tell Netty that no connection was accepted, because the detector has registered it itself.
                 return 0;
             }
         };
@@ -111,49 +106,12 @@ public final class ProtocolDetector {
 
     private void detect(NioServerSocketChannel server, AcceptedConnection caller) {
         ThreadSafeSocketChannel channel = new ThreadSafeSocketChannel(server, caller.socket().raw);
-        channel.pipeline().addLast(new PrefaceDecoder(server, caller));
-        eventLoops.register(channel).addListener(done -> {
+        channel.pipeline().addLast(new PrefaceDecoder(caller));
+        threads.eventLoops.register(channel).addListener(done -> {
             if (!done.isSuccess()) {
                 caller.socket().close();
             }
         });
-    }
-
-    /**
-     * Passes a socket to the gRPC server as a newly accepted connection. The bytes in {@code consumed}, which were read
-     * to detect the protocol, are replayed to gRPC.
-     */
-    private void handOverToGrpc(NioServerSocketChannel server, AcceptedSocket socket, ByteBuf consumed) {
-        try {
-            server.eventLoop().execute(() -> {
-                if (!isClosed.getAsBoolean()) {
-                    server.pipeline().fireChannelRead(replaying(consumed, server, socket));
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            LOG.debug("a connection was accepted while the transport was closing");
-        }
-    }
-
-    private NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
-        NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
-        // Use small, fixed read buffers, because gRPC retains slices of them. With Netty's default buffers, 16 KiB of
-        // an incomplete request can retain 1 MiB of memory that RequestMemoryLimiter does not count.
-        fresh.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(GRPC_READ_BYTES).maxMessagesPerRead(1));
-        fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
-            @Override
-            public void channelActive(ChannelHandlerContext channel) {
-                socket.attach(fresh);
-                channel.fireChannelActive();
-                channel.fireChannelRead(consumed);
-                channel.fireChannelReadComplete();
-                channel.pipeline().remove(this);
-            }
-        });
-        if (tls != null) {
-            fresh.pipeline().addLast(TlsConnectionMonitor.installer(tls.revocable, tlsLogger(fresh.remoteAddress())));
-        }
-        return fresh;
     }
 
     private Consumer<Throwable> tlsLogger(@Nullable SocketAddress remote) {
@@ -192,12 +150,12 @@ public final class ProtocolDetector {
     }
 
     private final class PrefaceDecoder extends ByteToMessageDecoder {
-        private final NioServerSocketChannel server;
+
         private final AcceptedConnection caller;
         private @Nullable ScheduledFuture<?> timeout;
 
-        PrefaceDecoder(NioServerSocketChannel server, AcceptedConnection caller) {
-            this.server = server;
+        PrefaceDecoder(AcceptedConnection caller) {
+
             this.caller = caller;
         }
 
@@ -222,10 +180,27 @@ public final class ProtocolDetector {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
+            threads.checkLinkage(cause);
             // Log only at debug level. The cause is usually a connection reset by a caller that no longer needs it, and
             // TlsConnectionMonitor already reports TLS failures.
             LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
             ChannelFuture unused = channel.close();
+        }
+
+        private void handOverToGrpc(ChannelHandlerContext channel, ByteBuf consumed) {
+            SocketAddress remote = channel.channel().remoteAddress();
+            if (grpc == null) {
+                // Never respond, because a caller takes a response without Coracle's service for that of raftify.
+                // Callers
+                // also try gRPC after any connection has closed early, so this is no warning.
+                logClosing(remote, WITHOUT_GRPC, false);
+                ChannelFuture unused = channel.close();
+                return;
+            }
+            channel.channel().config().setAutoRead(false);
+            channel.pipeline().remove(this);
+            caller.socket().detach();
+            channel.channel().deregister().addListener(done -> grpc.accept(caller, consumed, tlsLogger(remote)));
         }
 
         /** Returns the service whose connection preface matches the bytes received so far, or null if there is none. */
@@ -260,27 +235,17 @@ public final class ProtocolDetector {
                     channel.pipeline().addFirst(handler, guard).fireChannelRead(consumed);
                     return;
                 }
-                channel.channel().config().setAutoRead(false);
-                channel.pipeline().remove(this);
-                caller.socket().detach();
-                channel.channel().deregister().addListener(done -> handOverToGrpc(server, caller.socket(), consumed));
+                handOverToGrpc(channel, consumed);
             } else if (service != null) {
                 if (in.readableBytes() >= service.preface().length) {
                     caller.place().spoke();
                     in.skipBytes(service.preface().length);
-                    Attributes.Builder attributes = Attributes.newBuilder()
-                            .set(AcceptedConnection.KEY, caller)
-                            .set(
-                                    Grpc.TRANSPORT_ATTR_REMOTE_ADDR,
-                                    channel.channel().remoteAddress());
-                    if (tlsHandler != null) {
-                        attributes.set(
-                                Grpc.TRANSPORT_ATTR_SSL_SESSION,
-                                tlsHandler.engine().getSession());
-                    }
+                    Connection connection = new Connection(
+                            channel.channel().remoteAddress(),
+                            tlsHandler == null ? null : tlsHandler.engine().getSession());
                     // Removing this decoder passes the remaining received bytes on to the service's connection handler.
                     channel.pipeline()
-                            .addLast(service.accept(attributes.build()))
+                            .addLast(service.accept(caller, connection))
                             .remove(this);
                 }
             } else {

@@ -11,19 +11,21 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.unary.UnaryMethods;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.Status;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,34 +41,34 @@ public final class RaftService {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
     private static final int OFFER_RETRY_MILLIS = 5;
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final LocalGroupRegistry groups;
     private final InboundMessageDispatcher inbox;
     private final SingleThreadScheduler scheduler;
     private final Executor snapshotExecutor;
     private final PeerHandshakeValidator peers;
-    private final RequestDispatcher dispatcher;
+    private final UnaryMethods methods;
     private final AtomicInteger storing = new AtomicInteger();
 
     public RaftService(
-            GrpcSettings config,
+            TcpSettings config,
             LocalGroupRegistry groups,
             SingleThreadScheduler scheduler,
             Executor snapshotExecutor,
             PeerHandshakeValidator peers,
-            RequestDispatcher dispatcher) {
+            UnaryMethods methods) {
         this.config = config;
         this.groups = groups;
         this.inbox = groups.root.inbox;
         this.scheduler = scheduler;
         this.snapshotExecutor = snapshotExecutor;
         this.peers = peers;
-        this.dispatcher = dispatcher;
+        this.methods = methods;
     }
 
     public ServerServiceDefinition definition() {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RaftServiceMethods.SERVICE);
-        service.addMethod(RaftServiceMethods.SEND_MESSAGE.server, dispatcher.anySize(this::sendMessage));
+        service.addMethod(RaftServiceMethods.SEND_MESSAGE.server, methods.anySize(this::sendMessage));
         RaftServiceHandler handler = config.raftServiceHandler;
         if (handler != null) {
             add(service, RaftServiceMethods.REQUEST_ID, handler::requestId);
@@ -87,11 +89,11 @@ public final class RaftService {
 
     private <Q, R> void add(
             ServerServiceDefinition.Builder service, RaftServiceMethods.Typed<Q, R> typed, Request<Q, R> request) {
-        service.addMethod(typed.method().server, dispatcher.method((bytes, connection, reply) -> {
+        service.addMethod(typed.method().server, methods.limited((bytes, connection, reply) -> {
             Q decoded = typed.request().decode(bytes);
             Verdict verdict = config.admission.admitCall(0, connection);
             if (!verdict.isAccepted()) {
-                reply.refused(Status.PERMISSION_DENIED.withDescription(verdict.text()));
+                reply.refused(StatusCode.PERMISSION_DENIED.withText(verdict.text()));
             } else if (reply.admit(false, !typed.method().equals(RaftServiceMethods.PROPOSE.method()))) {
                 request.handle(decoded, new TypedReply<>(typed, reply));
             }
@@ -107,18 +109,18 @@ public final class RaftService {
 
         @Override
         public void failed(String text) {
-            reply.failed(Status.UNKNOWN.withDescription(text));
+            reply.failed(StatusCode.UNKNOWN.withText(text));
         }
     }
 
     private void sendMessage(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
         if (config.dialect != Dialect.RAFT_RS) {
-            reply.refused(Status.FAILED_PRECONDITION.withDescription(
+            reply.refused(StatusCode.FAILED_PRECONDITION.withText(
                     "the dialect of this cluster is " + config.dialect + ", it does not accept raftify's messages"));
             return;
         }
         Message message = RaftRsCodec.INSTANCE.messages().decode(bytes);
-        Status fault = validate(message, connection);
+        CallStatus fault = validate(message, connection);
         if (fault == null) {
             fault = validateSize(message, bytes.length);
         }
@@ -136,27 +138,27 @@ public final class RaftService {
         }
     }
 
-    private @Nullable Status validate(Message message, Connection connection) {
+    private @Nullable CallStatus validate(Message message, Connection connection) {
         if (!inbox.isStarted()) {
-            return Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING);
+            return StatusCode.UNAVAILABLE.withText(CallFailures.STARTING);
         }
-        Status fault = groups.fault(message, message.from());
+        CallStatus fault = groups.fault(message, message.from());
         if (fault != null) {
             return fault;
         }
         if (message.from() == 0 || message.from() == config.id) {
-            return Status.INVALID_ARGUMENT.withDescription(
+            return StatusCode.INVALID_ARGUMENT.withText(
                     "Message.from: " + Long.toUnsignedString(message.from()) + " must be another node");
         }
         if (message.type() == MessageType.INSTALL_SNAPSHOT && message.snapshot().isEmpty()) {
-            return Status.INVALID_ARGUMENT.withDescription("Message.snapshot: its index must be above 0");
+            return StatusCode.INVALID_ARGUMENT.withText("Message.snapshot: its index must be above 0");
         }
         if (message instanceof Message.Propose propose) {
             for (Entry entry : propose.entries()) {
                 byte[] sequence = entry.context();
                 boolean numbered = sequence != null && sequence.length >= Long.BYTES;
                 if (entry.type() == EntryType.NORMAL && !entry.isEmpty() && !numbered) {
-                    return Status.INVALID_ARGUMENT.withDescription(
+                    return StatusCode.INVALID_ARGUMENT.withText(
                             "Message.entries: a command's context must be its proposer's number, of 8 bytes: nodes of"
                                     + " raftify crash when they apply a command without it");
                 }
@@ -164,21 +166,21 @@ public final class RaftService {
         }
         Verdict removed = peers.checkNotRemoved(message.from());
         if (!removed.isAccepted()) {
-            return Status.FAILED_PRECONDITION.withDescription(removed.text());
+            return StatusCode.FAILED_PRECONDITION.withText(removed.text());
         }
         Verdict verdict = config.admission.admitCall(message.from(), connection);
-        return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
+        return verdict.isAccepted() ? null : StatusCode.PERMISSION_DENIED.withText(verdict.text());
     }
 
-    private @Nullable Status validateSize(Message message, int sizeBytes) {
+    private @Nullable CallStatus validateSize(Message message, int sizeBytes) {
         int limit = config.maxSnapshotMessageBytes;
         int dataBytes = message.snapshot().data().length();
         if (dataBytes > limit) {
-            return Status.RESOURCE_EXHAUSTED.withDescription("Message.snapshot: its " + dataBytes
+            return StatusCode.RESOURCE_EXHAUSTED.withText("Message.snapshot: its " + dataBytes
                     + " bytes of data are more than maxSnapshotMessageBytes, " + limit);
         }
         if (sizeBytes - dataBytes > config.maxFrameBytes) {
-            return Status.RESOURCE_EXHAUSTED.withDescription(
+            return StatusCode.RESOURCE_EXHAUSTED.withText(
                     "Message: its " + sizeBytes + " bytes are more than maxFrameBytes, " + config.maxFrameBytes);
         }
         return null;
@@ -187,7 +189,7 @@ public final class RaftService {
     private void storeAsync(Message.InstallSnapshot message, RequestDispatcher.Reply reply) {
         if (storing.incrementAndGet() > config.maxIncomingSnapshots) {
             storing.decrementAndGet();
-            reply.refused(Status.RESOURCE_EXHAUSTED.withDescription(
+            reply.refused(StatusCode.RESOURCE_EXHAUSTED.withText(
                     "more than " + config.maxIncomingSnapshots + " snapshots are arriving"));
             return;
         }
@@ -206,7 +208,7 @@ public final class RaftService {
             sink.data().write(snapshot.data().array());
             sink.commit();
         } catch (StorageException e) {
-            reply.failed(Status.INTERNAL.withDescription(e.getMessage()));
+            reply.failed(StatusCode.INTERNAL.withText(e.getMessage()));
             config.listener.storageFailed(e);
             return;
         } catch (IOException e) {
@@ -217,7 +219,7 @@ public final class RaftService {
                     snapshot.index(),
                     TransportLogging.node(message.from()),
                     e);
-            reply.failed(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
+            reply.failed(StatusCode.INTERNAL.withText("the snapshot could not be stored: " + e));
             return;
         }
         deliver(
@@ -239,11 +241,11 @@ public final class RaftService {
             } else if (retriesLeft > 0 && !inbox.isClosed()) {
                 scheduler.later(() -> deliver(message, reply, retriesLeft - 1), OFFER_RETRY_MILLIS);
             } else {
-                reply.refused(Status.RESOURCE_EXHAUSTED.withDescription("the node's queue is full"));
+                reply.refused(StatusCode.RESOURCE_EXHAUSTED.withText("the node's queue is full"));
             }
         } catch (RuntimeException e) {
             LOG.error("the node failed to process a message from {}", TransportLogging.node(message.from()), e);
-            reply.failed(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
+            reply.failed(StatusCode.INTERNAL.withText("the node failed to process the request: " + e));
         }
     }
 }

@@ -12,7 +12,7 @@ import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.unary.GrpcMethods;
 import io.grpc.MethodDescriptor;
 
 /** The methods of raftify's service. */

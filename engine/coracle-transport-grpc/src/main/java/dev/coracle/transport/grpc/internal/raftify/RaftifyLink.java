@@ -1,12 +1,13 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
-import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
 import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
 import dev.coracle.transport.grpc.internal.streams.SingleGroupSendQueue;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.unary.GrpcChannels;
+import dev.coracle.transport.grpc.internal.unary.GrpcStatuses;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -22,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  * previous one is acknowledged, which preserves their order. Snapshots are sent separately.
  */
 public final class RaftifyLink extends PeerLink {
-    private final Dialer dialer;
+    private final GrpcChannels channels;
     private final SingleGroupSendQueue messages;
     private boolean connected;
     private @Nullable PendingSend current;
 
     public RaftifyLink(
-            GrpcSettings config,
+            TcpSettings config,
             SingleGroupSendQueue messages,
             SingleThreadScheduler scheduler,
-            Dialer dialer,
+            GrpcChannels channels,
             long peer) {
         super(config, messages, scheduler, peer);
         this.messages = messages;
-        this.dialer = dialer;
+        this.channels = channels;
     }
 
     @Override
@@ -75,7 +76,7 @@ public final class RaftifyLink extends PeerLink {
         if (next == null) {
             return;
         }
-        ManagedChannel channel = dialer.channel(target);
+        ManagedChannel channel = channels.channel(target);
         long timeoutNanos = config.silenceTimeout.toNanos();
         ClientCall<LazilySerializedPayload, byte[]> call = channel.newCall(
                 RaftServiceMethods.SEND_MESSAGE.client,
@@ -90,7 +91,7 @@ public final class RaftifyLink extends PeerLink {
 
     private void onClose(PendingSend pending, Status status) {
         if (!status.isOk()) {
-            dialer.discard(pending.target, pending.channel);
+            channels.discard(pending.target, pending.channel);
         }
         if (pending != current) {
             return;
@@ -106,7 +107,7 @@ public final class RaftifyLink extends PeerLink {
             }
         } else {
             connected = false;
-            lost(GrpcStatusTranslator.text(status));
+            lost(CallFailures.text(GrpcStatuses.fromGrpc(status)));
         }
     }
 

@@ -3,12 +3,13 @@ package dev.coracle.transport.grpc.internal.raftify;
 import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.SnapshotTransferResources;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.unary.GrpcChannels;
+import dev.coracle.transport.grpc.internal.unary.GrpcStatuses;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -31,18 +32,18 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
      */
     private static final long MIN_BYTES_PER_SECOND = 64 << 10;
 
-    private final Dialer dialer;
+    private final GrpcChannels channels;
     private volatile @Nullable ClientCall<LazilySerializedPayload, byte[]> call;
 
     public RaftifySnapshotSender(
-            GrpcSettings config,
+            TcpSettings config,
             SnapshotTransferResources resources,
-            Dialer dialer,
+            GrpcChannels channels,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address) {
         super(config, resources, group, message, address);
-        this.dialer = dialer;
+        this.channels = channels;
     }
 
     @Override
@@ -59,7 +60,7 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
     }
 
     private void sendNow(SnapshotStore.Source from, String target) {
-        ManagedChannel channel = dialer.openChannel(target);
+        ManagedChannel channel = channels.openChannel(target);
         ClientCall<LazilySerializedPayload, byte[]> newCall = channel.newCall(
                 RaftServiceMethods.SEND_WHEN_READY.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
         Attempt attempt = new Attempt(from, target, channel, newCall);
@@ -136,7 +137,7 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
             } else if (unreadable != null) {
                 end("the snapshot could not be read: " + unreadable);
             } else {
-                end(target + ": " + GrpcStatusTranslator.text(status));
+                end(target + ": " + CallFailures.text(GrpcStatuses.fromGrpc(status)));
             }
         }
     }

@@ -4,24 +4,23 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.ClientFrameStream;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.Backoff;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SerialExecutor;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -70,7 +69,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     private @Nullable ScheduledFuture<?> resumeTimer;
 
     public ChunkedSnapshotSender(
-            GrpcSettings config,
+            TcpSettings config,
             SnapshotTransferResources resources,
             Dialer dialer,
             LocalNodeIdentity identity,
@@ -88,18 +87,18 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
         if (reader == null) {
             reader = new SnapshotReader(from, config.chunkBytes);
         }
-        FramedClientCall call = dialer.newFramedCall(
+        ClientFrameStream call = dialer.newStream(
                 target, null, FrameConnection.SNAPSHOT, config.maxFrameBytes, new SerialExecutor(resources.disk()));
         Attempt attempt = new Attempt(reader, target, call);
-        call.request(2);
-        call.sendMessage(LazilySerializedPayload.of(
+        call.request();
+        call.request();
+        call.send(LazilySerializedPayload.of(
                 new SnapshotHead.Format(config.messageCodec()),
                 new SnapshotHead(identity.handshakeWith(node()), message, from.size(), group.id)));
         current = attempt;
-        call.start(attempt, new Metadata());
-        String reason = cancelReason();
-        if (reason != null) {
-            call.cancel(reason, null);
+        call.start(attempt);
+        if (cancelReason() != null) {
+            call.cancel();
         }
     }
 
@@ -107,7 +106,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     protected void disconnect(String reason) {
         Attempt attempt = current;
         if (attempt != null) {
-            attempt.call.cancel(reason, null);
+            attempt.call.cancel();
         }
     }
 
@@ -135,7 +134,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     }
 
     /** Handles the end of an attempt: schedules a retry or ends the transfer. */
-    private void onClosed(@Nullable String failure, Status status) {
+    private void onClosed(@Nullable String failure, CallStatus status) {
         current = null;
         if (failure != null && isRetryable(status) && cancelReason() == null) {
             interrupted(failure);
@@ -143,7 +142,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             synchronized (this) {
                 cancelResumeTimer();
             }
-            if (status.getCode() == Status.Code.INTERNAL) {
+            if (status.code() == StatusCode.INTERNAL) {
                 // The receiver could not store the snapshot. Wait, so that the leader does not retry at once.
                 endAfterPause(failure);
             } else {
@@ -194,8 +193,8 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     }
 
     /** Returns whether a transfer that ended with the given status might succeed on a new connection. */
-    private static boolean isRetryable(Status status) {
-        return switch (status.getCode()) {
+    private static boolean isRetryable(CallStatus status) {
+        return switch (status.code()) {
             case UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED -> true;
             default -> false;
         };
@@ -205,11 +204,11 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
      * One attempt to send the snapshot, on one connection. Its callbacks run one at a time, but a lock is still
      * needed because scheduled tasks also continue the sending.
      */
-    private final class Attempt extends ClientCall.Listener<byte[]> {
+    private final class Attempt implements ClientFrameStream.Listener {
         private final SnapshotReader source;
         private final String target;
 
-        private final FramedClientCall call;
+        private final ClientFrameStream call;
         private volatile ProgressWatchdog watchdog;
 
         /**
@@ -236,7 +235,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
         private boolean hasPermit;
 
-        Attempt(SnapshotReader source, String target, FramedClientCall call) {
+        Attempt(SnapshotReader source, String target, ClientFrameStream call) {
             this.source = source;
             this.target = target;
             this.call = call;
@@ -246,7 +245,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
         private ProgressWatchdog newWatchdog(Duration limit) {
             return new ProgressWatchdog(resources.scheduler(), limit, () -> {
                 stallReason = "no progress for " + limit.toMillis() + " ms";
-                call.cancel(stallReason, null);
+                call.cancel();
             });
         }
 
@@ -293,7 +292,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
          */
         private void checkNext(SnapshotReply held) throws IOException {
             if (source.position() < held.heldBytes()) {
-                call.sendMessage(LazilySerializedPayload.of(
+                call.send(LazilySerializedPayload.of(
                         SnapshotChunk.CODEC, SnapshotChunk.of(held.heldBytes(), new byte[0])));
                 if (source.read(held.heldBytes()).hasRemaining()) {
                     checkAdvanced = true;
@@ -377,12 +376,12 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             long before = source.position();
             ByteBuffer piece = source.read(source.size());
             if (piece.hasRemaining()) {
-                call.sendMessage(LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));
+                call.send(LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));
             } else if (!source.endsAsDeclared()) {
                 cancel("the snapshot declares " + source.size() + " bytes of data, but has a different size");
             } else {
                 complete = true;
-                call.sendMessage(LazilySerializedPayload.of(
+                call.send(LazilySerializedPayload.of(
                         SnapshotChunk.CODEC, SnapshotChunk.end(source.position(), source.checksum())));
                 call.halfClose();
                 // All data has been sent. Restart the watchdog with a longer timeout, because the receiver now syncs
@@ -393,7 +392,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
         }
 
         @Override
-        public void onClose(Status status, Metadata trailers) {
+        public void onClose(CallStatus status) {
             boolean checking;
             synchronized (this) {
                 closed = true;
@@ -406,7 +405,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             onClosed(failure(status), status);
         }
 
-        private @Nullable String failure(Status status) {
+        private @Nullable String failure(CallStatus status) {
             if (status.isOk() && stored) {
                 return null;
             }
@@ -414,7 +413,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             if (reason != null) {
                 return reason;
             }
-            String ending = status.isOk() ? "the stream ended without a reply" : GrpcStatusTranslator.text(status);
+            String ending = status.isOk() ? "the stream ended without a reply" : CallFailures.text(status);
             return target + ": " + (stallReason == null ? ending : stallReason);
         }
     }

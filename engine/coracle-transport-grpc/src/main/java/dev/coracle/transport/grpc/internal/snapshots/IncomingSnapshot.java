@@ -5,16 +5,16 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.Status;
-import io.grpc.StatusException;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ScheduledFuture;
@@ -42,7 +42,7 @@ final class IncomingSnapshot {
         DROPPED
     }
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     final LocalGroupRegistration group;
     private final SnapshotTransferResources resources;
     private final Consumer<IncomingSnapshot> onEnd;
@@ -86,7 +86,7 @@ final class IncomingSnapshot {
      * @param onEnd called once, when the transfer ends for any reason; it must not call back into this object
      */
     IncomingSnapshot(
-            GrpcSettings config,
+            TcpSettings config,
             LocalGroupRegistration group,
             SnapshotTransferResources resources,
             SnapshotHead head,
@@ -154,7 +154,7 @@ final class IncomingSnapshot {
         wasAttached = true;
         lastChunkReceived = false;
         if (previous != null) {
-            previous.fail(Status.ABORTED.withDescription("the sender resumed on another connection"));
+            previous.fail(StatusCode.ABORTED.withText("the sender resumed on another connection"));
         }
         term = head.message().term();
         if (stage == Stage.RECEIVING && sink == null) {
@@ -175,15 +175,13 @@ final class IncomingSnapshot {
      * Appends a chunk of snapshot data.
      *
      * @return true if the snapshot is complete and durable, and so ready for {@link #deliver}
-     * @throws StatusException if {@code from} is no longer the current connection, or if the chunk is invalid for this
+     * @throws TransferException if {@code from} is no longer the current connection, or if the chunk is invalid for this
      *     transfer. An invalid chunk also aborts the transfer
      */
     synchronized boolean append(SnapshotReceiver from, SnapshotChunk chunk)
-            throws StatusException, StorageException, IOException {
+            throws TransferException, StorageException, IOException {
         if (from != source || stage == Stage.DROPPED) {
-            throw Status.ABORTED
-                    .withDescription("the receiver abandoned the transfer")
-                    .asException();
+            throw new TransferException(StatusCode.ABORTED, "the receiver abandoned the transfer");
         }
         if (chunk.position() == 0 && heldBytes > 0 && stage == Stage.RECEIVING) {
             restart();
@@ -215,7 +213,7 @@ final class IncomingSnapshot {
         sink = group.snapshots.create(config.group, metadata);
     }
 
-    private boolean complete(long expectedChecksum) throws StatusException, StorageException, IOException {
+    private boolean complete(long expectedChecksum) throws TransferException, StorageException, IOException {
         if (heldBytes != sizeBytes) {
             throw damaged("SnapshotHead.size_bytes: " + sizeBytes + ", but " + heldBytes + " bytes arrived");
         }
@@ -235,9 +233,9 @@ final class IncomingSnapshot {
         return true;
     }
 
-    private StatusException damaged(String text) {
+    private TransferException damaged(String text) {
         drop();
-        return Status.DATA_LOSS.withDescription(text).asException();
+        return new TransferException(StatusCode.DATA_LOSS, text);
     }
 
     /**
@@ -259,7 +257,7 @@ final class IncomingSnapshot {
                 unannounced = false;
             } catch (RuntimeException e) {
                 LOG.error("the node failed to process a snapshot from {}", senderName(), e);
-                abort(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
+                abort(StatusCode.INTERNAL.withText("the node failed to process the request: " + e));
                 return;
             }
         }
@@ -321,7 +319,7 @@ final class IncomingSnapshot {
     }
 
     /** Ends the transfer, and fails its current connection if there is one. */
-    void abort(Status reason) {
+    void abort(CallStatus reason) {
         SnapshotReceiver receiver = source;
         drop();
         if (receiver != null) {

@@ -1,13 +1,12 @@
 package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.Status;
-import io.grpc.StatusException;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -40,7 +39,7 @@ public final class IncomingSnapshots {
      */
     private static final long RESUME_GRACE_MILLIS = 2_000;
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final SnapshotTransferResources resources;
 
     // The current transfers, and the connections that are waiting to start one. Both lists are in order of arrival.
@@ -49,7 +48,7 @@ public final class IncomingSnapshots {
 
     private boolean closed;
 
-    public IncomingSnapshots(GrpcSettings config, SnapshotTransferResources resources) {
+    public IncomingSnapshots(TcpSettings config, SnapshotTransferResources resources) {
         this.config = config;
         this.resources = resources;
     }
@@ -58,12 +57,12 @@ public final class IncomingSnapshots {
      * Starts or resumes the transfer that a header announces. Returns null if the connection was queued; it is later
      * told to {@linkplain SnapshotReceiver#retry retry}.
      *
-     * @throws StatusException if the limit is reached, this object is closed, or a leader of a later term is sending a
+     * @throws TransferException if the limit is reached, this object is closed, or a leader of a later term is sending a
      *     snapshot
      */
     @Nullable
     Attachment begin(LocalGroupRegistration group, SnapshotHead head, SnapshotReceiver source)
-            throws StorageException, StatusException {
+            throws StorageException, TransferException {
         while (true) {
             IncomingSnapshot snapshot = findOrAdd(group, head, source);
             if (snapshot == null) {
@@ -86,16 +85,14 @@ public final class IncomingSnapshots {
     }
 
     private @Nullable IncomingSnapshot findOrAdd(
-            LocalGroupRegistration group, SnapshotHead head, SnapshotReceiver source) throws StatusException {
+            LocalGroupRegistration group, SnapshotHead head, SnapshotReceiver source) throws TransferException {
         List<IncomingSnapshot> outdated;
         IncomingSnapshot added;
         synchronized (this) {
             if (transfers.stream()
                     .anyMatch(transfer -> transfer.group.equals(group)
                             && transfer.term() > head.message().term())) {
-                throw Status.ABORTED
-                        .withDescription("a leader of a later term is sending its snapshot")
-                        .asException();
+                throw new TransferException(StatusCode.ABORTED, "a leader of a later term is sending its snapshot");
             }
             for (IncomingSnapshot transfer : transfers) {
                 if (transfer.group.equals(group) && transfer.matches(head)) {
@@ -103,9 +100,7 @@ public final class IncomingSnapshots {
                 }
             }
             if (closed || group.inbox.isClosed()) {
-                throw Status.UNAVAILABLE
-                        .withDescription(GrpcStatusTranslator.CLOSING)
-                        .asException();
+                throw new TransferException(StatusCode.UNAVAILABLE, CallFailures.CLOSING);
             }
             outdated = outdatedBy(group, head);
             if (transfers.size() - outdated.size() >= config.maxIncomingSnapshots) {
@@ -113,16 +108,15 @@ public final class IncomingSnapshots {
                     queued.add(source);
                     return null;
                 }
-                throw Status.RESOURCE_EXHAUSTED
-                        .withDescription("more than " + config.maxIncomingSnapshots + " snapshots are arriving")
-                        .asException();
+                throw new TransferException(
+                        StatusCode.RESOURCE_EXHAUSTED,
+                        "more than " + config.maxIncomingSnapshots + " snapshots are arriving");
             }
             transfers.removeAll(outdated);
             added = new IncomingSnapshot(config, group, resources, head, this::remove);
             transfers.add(added);
         }
-        outdated.forEach(
-                transfer -> transfer.abort(Status.ABORTED.withDescription("another snapshot replaced this one")));
+        outdated.forEach(transfer -> transfer.abort(StatusCode.ABORTED.withText("another snapshot replaced this one")));
         return added;
     }
 
@@ -200,6 +194,6 @@ public final class IncomingSnapshots {
         synchronized (this) {
             chosen = transfers.stream().filter(concerned).toList();
         }
-        chosen.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.CLOSING)));
+        chosen.forEach(transfer -> transfer.abort(StatusCode.UNAVAILABLE.withText(CallFailures.CLOSING)));
     }
 }

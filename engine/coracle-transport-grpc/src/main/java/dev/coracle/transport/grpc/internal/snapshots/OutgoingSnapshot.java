@@ -4,8 +4,8 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ public abstract class OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
     private static final long STORAGE_PAUSE_MILLIS = 1_000;
 
-    protected final GrpcSettings config;
+    protected final TcpSettings config;
     protected final SnapshotTransferResources resources;
     protected final Message.InstallSnapshot message;
     final LocalGroupRegistration group;
@@ -48,7 +48,7 @@ public abstract class OutgoingSnapshot {
      * @param address supplies the receiver's current address at each attempt
      */
     protected OutgoingSnapshot(
-            GrpcSettings config,
+            TcpSettings config,
             SnapshotTransferResources resources,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,

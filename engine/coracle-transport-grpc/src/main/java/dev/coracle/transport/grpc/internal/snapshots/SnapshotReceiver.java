@@ -4,24 +4,23 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
-import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.frames.ServerFrameStream;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
+import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
-import io.grpc.StatusException;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -33,19 +32,20 @@ import org.slf4j.LoggerFactory;
  * The server side of one connection of a snapshot transfer. It appends each chunk to an {@link IncomingSnapshot} as it
  * arrives, on the threads that may block on the disk.
  */
-public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
+public final class SnapshotReceiver implements ServerFrameStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final LocalGroupRegistry groups;
     private final SnapshotTransferResources resources;
     private final PeerHandshakeValidator admission;
     private final IncomingSnapshots snapshots;
-    private final ServerCall<byte[], LazilySerializedPayload> call;
+    private final ServerFrameStream call;
+    private final AcceptedConnection caller;
     private volatile ProgressWatchdog watchdog;
 
     /**
-     * Whether the gRPC call has been closed. Replies and the final status are sent only while holding this object's
+     * Whether the stream has ended. Replies and the final status are sent only while holding this object's
      * lock.
      */
     private volatile boolean ended;
@@ -56,32 +56,33 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
      */
     private volatile boolean resuming;
 
-    private boolean headersSent;
-
-    // The next two fields are written by gRPC's callbacks, which run one at a time, and by retry(). No message callback
+    // The next two fields are written by the stream's callbacks, which run one at a time, and by retry(). No message
+    // callback
     // can run at the same time as retry(), because this class requests no message while it waits for a retry.
     private volatile @Nullable SnapshotHead head;
     private volatile @Nullable IncomingSnapshot snapshot;
 
     public SnapshotReceiver(
-            GrpcSettings config,
+            TcpSettings config,
             LocalGroupRegistry groups,
             SnapshotTransferResources resources,
             PeerHandshakeValidator admission,
             IncomingSnapshots snapshots,
-            ServerCall<byte[], LazilySerializedPayload> call) {
+            ServerFrameStream call,
+            AcceptedConnection caller) {
         this.config = config;
         this.groups = groups;
         this.resources = resources;
         this.admission = admission;
         this.snapshots = snapshots;
         this.call = call;
+        this.caller = caller;
         watchdog = watch(config.snapshotStallTimeout);
     }
 
     private ProgressWatchdog watch(Duration limit) {
         return new ProgressWatchdog(resources.scheduler(), limit, () -> {
-            Status stall = Status.DEADLINE_EXCEEDED.withDescription("no progress for " + limit.toMillis() + " ms");
+            CallStatus stall = StatusCode.DEADLINE_EXCEEDED.withText("no progress for " + limit.toMillis() + " ms");
             IncomingSnapshot transfer = snapshot;
             if (resuming && transfer != null) {
                 // The transfer timed out while it was being resumed, and another attempt to resume would time out in
@@ -103,7 +104,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     /** Requests the first message, the {@link SnapshotHead}. */
     public SnapshotReceiver begin() {
-        call.request(1);
+        call.request();
         return this;
     }
 
@@ -119,9 +120,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
                 open(new SnapshotHead.Format(config.messageCodec()).decode(frame));
             } else {
                 append(SnapshotChunk.CODEC.decode(frame), transfer);
-                if (call instanceof FramedServerCall framed) {
-                    framed.recycle(frame);
-                }
+                call.recycle(frame);
             }
         });
     }
@@ -134,25 +133,25 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     }
 
     private interface Step {
-        void run() throws CodecException, StatusException, StorageException, IOException;
+        void run() throws CodecException, TransferException, StorageException, IOException;
     }
 
     private void guarded(Step step) {
         try {
             step.run();
         } catch (CodecException e) {
-            fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
-        } catch (StatusException e) {
-            fail(e.getStatus());
+            fail(StatusCode.INVALID_ARGUMENT.withText(e.getMessage()));
+        } catch (TransferException e) {
+            fail(e.status());
         } catch (IOException e) {
             // The snapshot could not be written, perhaps because the disk is full. The node can keep running, because
             // it has not acknowledged the snapshot. Fail only this transfer.
-            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
+            abort(StatusCode.INTERNAL.withText("the snapshot could not be stored: " + e));
         } catch (StorageException e) {
-            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e.getMessage()));
+            abort(StatusCode.INTERNAL.withText("the snapshot could not be stored: " + e.getMessage()));
             storageFailed(e);
         } catch (RuntimeException e) {
-            abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
+            abort(StatusCode.INTERNAL.withText("the snapshot could not be stored: " + e));
             storageFailed(new StorageException("a snapshot from a peer could not be stored", e));
         }
     }
@@ -171,17 +170,17 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
     }
 
-    private void open(SnapshotHead newHead) throws StorageException, StatusException {
+    private void open(SnapshotHead newHead) throws StorageException, TransferException {
         if (!groups.root.inbox.isStarted()) {
-            fail(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING));
+            fail(StatusCode.UNAVAILABLE.withText(CallFailures.STARTING));
             return;
         }
-        Verdict verdict = admission.checkHandshake(newHead.handshake(), call.getAttributes());
+        Verdict verdict = admission.checkHandshake(newHead.handshake(), call.caller(), caller);
         if (!verdict.isAccepted()) {
             reply(new SnapshotReply(new HandshakeReply(verdict, config.incarnation), 0, 0));
             return;
         }
-        Status fault = validate(newHead);
+        CallStatus fault = validate(newHead);
         if (fault != null) {
             fail(fault);
             return;
@@ -190,11 +189,11 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         attach(newHead);
     }
 
-    private void attach(SnapshotHead opened) throws StorageException, StatusException {
+    private void attach(SnapshotHead opened) throws StorageException, TransferException {
         LocalGroupRegistration group =
                 opened.group() == LocalGroupRegistration.ROOT ? groups.root : groups.running(opened.group());
         if (group == null || group.member != opened.message().to()) {
-            fail(Status.NOT_FOUND.withDescription(
+            fail(StatusCode.NOT_FOUND.withText(
                     "member " + Long.toUnsignedString(opened.message().to()) + " of group "
                             + Long.toUnsignedString(opened.group()) + " does not run here"));
             return;
@@ -210,29 +209,29 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         watchAnew(SlowDiskTimeouts.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
-            // The gRPC call ended while retry() was starting the snapshot transfer. The call's cleanup may have missed
+            // The stream ended while retry() was starting the snapshot transfer. The call's cleanup may have missed
             // the transfer, so release it here.
             release(false);
         } else {
-            call.request(1);
+            call.request();
         }
     }
 
-    private @Nullable Status validate(SnapshotHead newHead) {
+    private @Nullable CallStatus validate(SnapshotHead newHead) {
         Message message = newHead.message();
-        Status fault = groups.fault(message, newHead.handshake().node());
+        CallStatus fault = groups.fault(message, newHead.handshake().node());
         if (fault != null) {
             return fault;
         }
         if (message.type() != MessageType.INSTALL_SNAPSHOT || message.snapshot().isEmpty()) {
-            return Status.INVALID_ARGUMENT.withDescription(
+            return StatusCode.INVALID_ARGUMENT.withText(
                     "SnapshotHead.message: it must be an InstallSnapshot with an index above 0");
         }
         return null;
     }
 
     private void append(SnapshotChunk chunk, IncomingSnapshot of)
-            throws StatusException, StorageException, IOException {
+            throws TransferException, StorageException, IOException {
         if (chunk.end()) {
             // Stop the stall timer: the sender has sent everything, and this node's sync may take any amount of time.
             watchdog.stop();
@@ -249,16 +248,13 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private void requestNextChunk() {
         watchdog.progressed();
-        call.request(1);
+        call.request();
     }
 
     private synchronized void send(SnapshotReply held) {
         if (!ended) {
-            if (!headersSent) {
-                headersSent = true;
-                call.sendHeaders(new Metadata());
-            }
-            call.sendMessage(LazilySerializedPayload.of(SnapshotReply.CODEC, held));
+
+            call.send(LazilySerializedPayload.of(SnapshotReply.CODEC, held));
         }
     }
 
@@ -267,11 +263,11 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         if (!ended) {
             send(last);
             ended = true;
-            call.close(Status.OK, new Metadata());
+            call.end(CallStatus.OK);
         }
     }
 
-    private void abort(Status status) {
+    private void abort(CallStatus status) {
         IncomingSnapshot transfer = snapshot;
         if (transfer != null) {
             transfer.drop();
@@ -279,14 +275,14 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         fail(status);
     }
 
-    synchronized void fail(Status status) {
+    synchronized void fail(CallStatus status) {
         if (!ended) {
             ended = true;
             IncomingSnapshot transfer = snapshot;
             if (transfer != null) {
-                LOG.warn("snapshot {} from {}: {}", transfer.index(), transfer.senderName(), status.getDescription());
+                LOG.warn("snapshot {} from {}: {}", transfer.index(), transfer.senderName(), status.text());
             }
-            call.close(status, new Metadata());
+            call.end(status);
         }
     }
 
@@ -294,7 +290,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     public void onHalfClose() {
         IncomingSnapshot transfer = snapshot;
         if (transfer != null && transfer.isIncomplete()) {
-            fail(Status.DATA_LOSS.withDescription("the stream ended before the last chunk"));
+            fail(StatusCode.DATA_LOSS.withText("the stream ended before the last chunk"));
         }
     }
 

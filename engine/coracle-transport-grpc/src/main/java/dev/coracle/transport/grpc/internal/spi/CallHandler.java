@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.spi;
 
 import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import java.time.Duration;
 
 /** Handles the requests that other nodes and clients send to this node. */
@@ -14,7 +14,7 @@ public interface CallHandler {
     interface Responder {
         /**
          * Sends the response, whose bytes must not be modified afterward. If pending responses exceed
-         * {@link GrpcTransportConfig.Builder#maxAnswerBytes}, the response is dropped and the caller gets an unknown
+         * {@link TcpTransportConfig.Builder#maxAnswerBytes}, the response is dropped and the caller gets an unknown
          * outcome.
          */
         void answer(byte[] response);
@@ -24,7 +24,7 @@ public interface CallHandler {
          * responses are waiting to be written. In that case the transport either passes the request to the handler
          * again later, or refuses the request as {@link CallException.Kind#OVERLOADED}.
          *
-         * <p>If the response is larger than {@link GrpcTransportConfig.Builder#maxAnswerBytes}, the request is refused.
+         * <p>If the response is larger than {@link TcpTransportConfig.Builder#maxAnswerBytes}, the request is refused.
          *
          * @param patience how much longer the caller will wait for the response
          */

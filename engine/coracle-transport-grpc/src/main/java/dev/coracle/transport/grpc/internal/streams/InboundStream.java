@@ -5,26 +5,26 @@ import dev.coracle.codec.internal.Codec;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
-import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.frames.ServerFrameStream;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
+import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
+import dev.coracle.transport.grpc.internal.support.SerialExecutor;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
-import io.grpc.SynchronizationContext;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class InboundStream {
     private static final int FIRST_RETRY_MILLIS = 1;
     private static final int MAX_RETRY_MILLIS = 16;
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final LocalGroupRegistry groups;
     private final InboundMessageDispatcher inbox;
     private final SingleThreadScheduler scheduler;
@@ -56,8 +56,9 @@ public final class InboundStream {
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
     private final MultiGroupBatchCodec hostCodec;
-    private final ServerCall<byte[], LazilySerializedPayload> call;
-    private final SynchronizationContext serial;
+    private final ServerFrameStream call;
+    private final AcceptedConnection caller;
+    private final SerialExecutor serial;
 
     /**
      * The peer's handshake, or null until the peer has been accepted. Set once, by a task on the {@code serial}
@@ -70,15 +71,16 @@ public final class InboundStream {
     private int position;
     private int retryMillis = FIRST_RETRY_MILLIS;
     private boolean closed;
-    private SynchronizationContext.@Nullable ScheduledHandle timer;
+    private SerialExecutor.@Nullable Timer timer;
 
     public InboundStream(
-            GrpcSettings config,
+            TcpSettings config,
             LocalGroupRegistry groups,
             SingleThreadScheduler scheduler,
             PeerHandshakeValidator admission,
             InboundStreams streams,
-            ServerCall<byte[], LazilySerializedPayload> call) {
+            ServerFrameStream call,
+            AcceptedConnection caller) {
         this.config = config;
         this.groups = groups;
         this.inbox = groups.root.inbox;
@@ -86,42 +88,37 @@ public final class InboundStream {
         this.admission = admission;
         this.streams = streams;
         this.call = call;
+        this.caller = caller;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
         hostCodec = new MultiGroupBatchCodec(config.messageCodec(), config.maxFrameMessages);
-        serial = SynchronizationContextFactory.create(
-                config,
-                "a peer's stream",
-                () -> end(Status.INTERNAL.withDescription("the node failed to process the stream")));
+        serial = config.newSerialExecutor(
+                "a peer's stream", () -> end(StatusCode.INTERNAL.withText("the node failed to process the stream")));
     }
 
     /**
      * Starts to read the stream's first message, which is the peer's handshake. The stream is closed if the handshake
      * does not arrive in time.
      */
-    public ServerCall.Listener<byte[]> begin() {
+    public ServerFrameStream.Listener begin() {
         serial.execute(() -> {
             timer = serial.schedule(
-                    () -> end(Status.DEADLINE_EXCEEDED.withDescription(
+                    () -> end(StatusCode.DEADLINE_EXCEEDED.withText(
                             "no handshake within " + config.handshakeTimeout.toMillis() + " ms")),
                     config.handshakeTimeout.toNanos(),
                     TimeUnit.NANOSECONDS,
                     scheduler);
-            call.request(1);
+            call.request();
         });
         return new Callbacks();
     }
 
-    /**
-     * Returns the peer's IP address if this stream uses a {@code FrameConnection}, Coracle's alternative to gRPC.
-     * Returns null if it uses gRPC, because the peer may then not support that alternative.
-     */
     @Nullable
-    InetAddress sourceOfFrames() {
-        return call instanceof FramedServerCall framed ? framed.callerIp() : null;
+    InetAddress callerIp() {
+        return call.callerIp();
     }
 
     /** Closes the stream. Thread-safe. */
-    void close(Status status) {
+    void close(CallStatus status) {
         serial.execute(() -> end(status));
     }
 
@@ -130,7 +127,7 @@ public final class InboundStream {
         serial.execute(() -> {
             if (!closed) {
                 sendVerdict(verdict);
-                end(Status.OK);
+                end(CallStatus.OK);
             }
         });
     }
@@ -146,7 +143,7 @@ public final class InboundStream {
                 decode(ByteBuffer.wrap(frame), handshake.node()).run();
             }
         } catch (CodecException e) {
-            end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+            end(StatusCode.INVALID_ARGUMENT.withText(e.getMessage()));
         }
     }
 
@@ -166,34 +163,37 @@ public final class InboundStream {
     private void onHandshake(Handshake received) {
         if (!inbox.isStarted()) {
             admission.reportOtherCluster(received);
-            end(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING));
+            end(StatusCode.UNAVAILABLE.withText(CallFailures.STARTING));
             return;
         }
-        Verdict verdict = admission.checkHandshake(received, call.getAttributes());
-        call.sendHeaders(new Metadata());
+        Verdict verdict = admission.checkHandshake(received, call.caller(), caller);
+
         sendVerdict(verdict);
         if (!verdict.isAccepted()) {
-            end(Status.OK);
+            end(CallStatus.OK);
             return;
         }
         handshake = received;
         stopTimer();
-        long intervalNanos = Math.max(1, config.silenceTimeout.toNanos() / KEEPALIVES_PER_TIMEOUT);
-        timer = serial.scheduleWithFixedDelay(
-                this::sendKeepalive, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS, scheduler);
-        call.request(1);
+        scheduleKeepalive();
+        call.request();
         streams.opened(received.node(), this);
     }
 
+    private void scheduleKeepalive() {
+        long intervalNanos = Math.max(1, config.silenceTimeout.toNanos() / KEEPALIVES_PER_TIMEOUT);
+        timer = serial.schedule(this::sendKeepalive, intervalNanos, TimeUnit.NANOSECONDS, scheduler);
+    }
+
     private void sendKeepalive() {
-        if (!closed && call.isReady()) {
+        scheduleKeepalive();
+        if (call.isReady()) {
             sendVerdict(Verdict.ACCEPTED);
         }
     }
 
     private void sendVerdict(Verdict verdict) {
-        call.sendMessage(LazilySerializedPayload.of(
-                HandshakeReply.CODEC, new HandshakeReply(verdict, config.incarnation, HandshakeReply.ALL_FRAMES)));
+        call.send(LazilySerializedPayload.of(HandshakeReply.CODEC, new HandshakeReply(verdict, config.incarnation)));
     }
 
     private void onBatch(Batch batch, long sender) {
@@ -201,12 +201,12 @@ public final class InboundStream {
             return;
         }
         if (batch.group() != config.group) {
-            end(Status.INVALID_ARGUMENT.withDescription("Batch.group: " + Long.toUnsignedString(batch.group())
+            end(StatusCode.INVALID_ARGUMENT.withText("Batch.group: " + Long.toUnsignedString(batch.group())
                     + " differs from the handshake's group " + Long.toUnsignedString(config.group)));
             return;
         }
         List<Message> messages = withoutQuestionsOfOthers(batch.messages(), sender);
-        Status fault = faultOf(messages, sender);
+        CallStatus fault = faultOf(messages, sender);
         if (fault != null) {
             end(fault);
             return;
@@ -217,15 +217,15 @@ public final class InboundStream {
         deliver();
     }
 
-    private @Nullable Status faultOf(List<Message> messages, long sender) {
+    private @Nullable CallStatus faultOf(List<Message> messages, long sender) {
         for (int i = 0; i < messages.size(); i++) {
             Message message = messages.get(i);
-            Status fault = groups.fault(message, sender);
+            CallStatus fault = groups.fault(message, sender);
             if (fault != null) {
                 return fault;
             }
             if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-                return Status.INVALID_ARGUMENT.withDescription(
+                return StatusCode.INVALID_ARGUMENT.withText(
                         "Message.type: " + message.type().etcdName() + " is only allowed in a snapshot transfer");
             }
         }
@@ -237,9 +237,9 @@ public final class InboundStream {
             return;
         }
         for (Batch batch : batches) {
-            Status fault = faultOf(batch.messages(), sender);
+            CallStatus fault = faultOf(batch.messages(), sender);
             if (!batch.notes().isEmpty() && config.nodeOf(batch.noteSender()) != sender) {
-                fault = Status.INVALID_ARGUMENT.withDescription(
+                fault = StatusCode.INVALID_ARGUMENT.withText(
                         "Batch.note_sender: " + Long.toUnsignedString(batch.noteSender()) + " is not the sender "
                                 + Long.toUnsignedString(sender));
             }
@@ -251,7 +251,7 @@ public final class InboundStream {
         // Defer flushing until the messages of all Raft groups have been delivered, so that their responses are sent
         // together.
         FlushBatcher.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
-        call.request(1);
+        call.request();
     }
 
     private void offerOrDrop(Batch batch) {
@@ -318,18 +318,18 @@ public final class InboundStream {
             return;
         }
         pending = List.of();
-        call.request(1);
+        call.request();
     }
 
-    private void end(Status status) {
+    private void end(CallStatus status) {
         if (closed) {
             return;
         }
-        if (status.getCode() == Status.Code.INVALID_ARGUMENT && handshake != null) {
-            LOG.warn("closing the stream of {}: {}", TransportLogging.node(handshake.node()), status.getDescription());
+        if (status.code() == StatusCode.INVALID_ARGUMENT && handshake != null) {
+            LOG.warn("closing the stream of {}: {}", TransportLogging.node(handshake.node()), status.text());
         }
         cleanUp();
-        call.close(status, new Metadata());
+        call.end(status);
     }
 
     private void cleanUp() {
@@ -349,10 +349,10 @@ public final class InboundStream {
     }
 
     /**
-     * The gRPC listener of the stream. It is called on Netty's event loops, and passes the work to the {@code serial}
+     * The listener of the stream. It is called on Netty's event loops, and passes the work to the {@code serial}
      * executor, which runs one task at a time.
      */
-    private final class Callbacks extends ServerCall.Listener<byte[]> implements FramedServerCall.InPlaceReader {
+    private final class Callbacks implements ServerFrameStream.Listener {
         @Override
         public boolean maybeRead(ByteBuffer frame) {
             Handshake admitted = handshake;
@@ -380,7 +380,7 @@ public final class InboundStream {
                     // The peer has finished sending. Deliver its remaining messages before closing.
                     serial.schedule(this::onHalfClose, retryMillis, TimeUnit.MILLISECONDS, scheduler);
                 } else {
-                    end(Status.OK);
+                    end(CallStatus.OK);
                 }
             });
         }

@@ -3,8 +3,8 @@ package dev.coracle.transport.grpc.internal.streams;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +28,7 @@ public final class InboundStreams {
     void opened(long node, InboundStream stream) {
         InboundStream older = streams.put(node, stream);
         if (older != null) {
-            older.close(Status.ABORTED.withDescription(TransportLogging.node(node) + " opened a newer stream"));
+            older.close(StatusCode.ABORTED.withText(TransportLogging.node(node) + " opened a newer stream"));
         }
         // The peer may have been removed from the cluster since its handshake was accepted, so check again. There is no
         // race: a removal first marks the peer as removed and then looks for its stream, so either the removal or this
@@ -45,13 +45,10 @@ public final class InboundStreams {
         }
     }
 
-    /**
-     * Returns the IP address of the given peer if it has a stream open to this node over Coracle's own framed protocol.
-     * Returns null if the peer has no open stream, or uses gRPC.
-     */
+    /** Returns the IP address of the given peer, or null if it has no open stream to this node. */
     public @Nullable InetAddress sourceOf(long node) {
         InboundStream stream = streams.get(node);
-        return stream == null ? null : stream.sourceOfFrames();
+        return stream == null ? null : stream.callerIp();
     }
 
     void closed(long node, InboundStream stream) {
@@ -59,7 +56,6 @@ public final class InboundStreams {
     }
 
     public void closeAll() {
-        streams.values()
-                .forEach(stream -> stream.close(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.CLOSING)));
+        streams.values().forEach(stream -> stream.close(StatusCode.UNAVAILABLE.withText(CallFailures.CLOSING)));
     }
 }

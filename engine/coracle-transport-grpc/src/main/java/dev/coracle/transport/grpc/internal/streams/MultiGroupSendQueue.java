@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
@@ -62,7 +62,7 @@ public final class MultiGroupSendQueue implements SendQueue {
 
     private record Report(InboundMessageDispatcher inbox, long peer) {}
 
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final MultiGroupBatchCodec codec;
     private final Map<LocalGroupRegistration, Lane> lanes = new HashMap<>();
 
@@ -78,7 +78,7 @@ public final class MultiGroupSendQueue implements SendQueue {
 
     private boolean addedSinceHandOver;
 
-    public MultiGroupSendQueue(GrpcSettings config) {
+    public MultiGroupSendQueue(TcpSettings config) {
         this.config = config;
         codec = new MultiGroupBatchCodec(config.messageCodec(), config.maxFrameMessages);
     }

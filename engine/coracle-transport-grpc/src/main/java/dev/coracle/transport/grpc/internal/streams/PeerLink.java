@@ -3,14 +3,14 @@ package dev.coracle.transport.grpc.internal.streams;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.support.Backoff;
+import dev.coracle.transport.grpc.internal.support.SerialExecutor;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
-import io.grpc.SynchronizationContext;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.HashSet;
@@ -53,12 +53,12 @@ public abstract class PeerLink {
         UNEXPECTED
     }
 
-    protected final GrpcSettings config;
+    protected final TcpSettings config;
 
     final SingleThreadScheduler scheduler;
     protected final Codec<Message> messageCodec;
     final long peer;
-    protected final SynchronizationContext serial;
+    protected final SerialExecutor serial;
     final SendQueue queue;
     final Backoff backoff;
 
@@ -70,7 +70,7 @@ public abstract class PeerLink {
     private boolean isLoopback;
 
     boolean closed;
-    private SynchronizationContext.@Nullable ScheduledHandle nextAttempt;
+    private SerialExecutor.@Nullable Timer nextAttempt;
 
     /** Whether the peer was last logged as connected. */
     private boolean loggedConnected;
@@ -83,14 +83,13 @@ public abstract class PeerLink {
 
     // Leaking "this" is safe: restart() is called only after a task fails, and no task has started yet.
     @SuppressWarnings("this-escape")
-    protected PeerLink(GrpcSettings config, SendQueue queue, SingleThreadScheduler scheduler, long peer) {
+    protected PeerLink(TcpSettings config, SendQueue queue, SingleThreadScheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
         this.scheduler = scheduler;
         this.peer = peer;
         messageCodec = config.messageCodec();
-        serial = SynchronizationContextFactory.create(
-                config, "the link to " + TransportLogging.node(peer), this::restart);
+        serial = config.newSerialExecutor("the link to " + TransportLogging.node(peer), this::restart);
         backoff = new Backoff(config::nextRandom);
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
     }
@@ -208,11 +207,11 @@ public abstract class PeerLink {
             return;
         }
         // A crashing peer also closes its connections, so suggest other causes only from the second failed attempt on.
-        String reason = failedAttempts == 0 && cause.equals(GrpcStatusTranslator.CLOSED_WITHOUT_REASON)
+        String reason = failedAttempts == 0 && cause.equals(CallFailures.CLOSED_WITHOUT_REASON)
                 ? "the connection was closed"
                 : cause;
         if (loggedConnected) {
-            outage = reason.equals(GrpcStatusTranslator.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
+            outage = reason.equals(CallFailures.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
             LOG.info("{} at {}: disconnected: {}", TransportLogging.node(peer), address, reason);
             config.listener.disconnected(peer);
         } else {
@@ -247,7 +246,7 @@ public abstract class PeerLink {
         if (failedAttempts == 1) {
             config.listener.disconnected(peer);
         }
-        boolean isNewReason = !reason.equals(GrpcStatusTranslator.STARTING)
+        boolean isNewReason = !reason.equals(CallFailures.STARTING)
                 && loggedReasons.size() < MAX_REASONS
                 && loggedReasons.add(reason);
         if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == attemptsBeforeWarning()) {

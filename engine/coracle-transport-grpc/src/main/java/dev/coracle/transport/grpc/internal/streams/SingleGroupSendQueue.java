@@ -3,9 +3,9 @@ package dev.coracle.transport.grpc.internal.streams;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.node.transport.SendQueueLimiter;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.util.ArrayDeque;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * without locking, and passes the whole list to the sender at each flush.
  */
 public final class SingleGroupSendQueue implements SendQueue {
-    private final GrpcSettings config;
+    private final TcpSettings config;
     private final InboundMessageDispatcher inbox;
     private final long peer;
     private final SendQueueLimiter backlog;
@@ -30,7 +30,7 @@ public final class SingleGroupSendQueue implements SendQueue {
     // Accessed only by tasks that run in PeerLink.serial, one at a time.
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
 
-    public SingleGroupSendQueue(GrpcSettings config, InboundMessageDispatcher inbox, long peer) {
+    public SingleGroupSendQueue(TcpSettings config, InboundMessageDispatcher inbox, long peer) {
         this.config = config;
         this.inbox = inbox;
         this.peer = peer;

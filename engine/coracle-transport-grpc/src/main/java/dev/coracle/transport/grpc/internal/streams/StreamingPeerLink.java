@@ -3,23 +3,21 @@ package dev.coracle.transport.grpc.internal.streams;
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.ClientFrameStream;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.CallFailures;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import io.netty.util.NetUtil;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -75,7 +73,7 @@ public final class StreamingPeerLink extends PeerLink {
      *     connected
      */
     public StreamingPeerLink(
-            GrpcSettings config,
+            TcpSettings config,
             SendQueue queue,
             SingleThreadScheduler scheduler,
             Dialer dialer,
@@ -98,18 +96,18 @@ public final class StreamingPeerLink extends PeerLink {
     }
 
     private void begin(String target, @Nullable InetAddress guess) {
-        FramedClientCall call =
-                dialer.newFramedCall(target, guess, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
+        ClientFrameStream call =
+                dialer.newStream(target, guess, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
         current = new Attempt(target, call, guess);
-        call.request(1);
-        call.sendMessage(LazilySerializedPayload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
+        call.request();
+        call.send(LazilySerializedPayload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
         InetAddress own = identity.listenAddress.getAddress();
         if (!own.isAnyLocalAddress()) {
             // Tell the peer which IP address this node listens on. The peer cannot infer it from the connection,
             // because a machine with several IP addresses may connect from a different one.
             call.sendLocation(own);
         }
-        call.start(current, new Metadata());
+        call.start(current);
     }
 
     @Override
@@ -118,7 +116,7 @@ public final class StreamingPeerLink extends PeerLink {
             Attempt attempt = current;
             current = null;
             attempt.end();
-            attempt.call.cancel(reason, null);
+            attempt.call.cancel();
         }
     }
 
@@ -159,7 +157,7 @@ public final class StreamingPeerLink extends PeerLink {
             return;
         }
         while (!queue.isEmpty() && attempt.call.isReady()) {
-            attempt.call.sendMessage(queue.nextFrame());
+            attempt.call.send(queue.nextFrame());
         }
     }
 
@@ -167,7 +165,7 @@ public final class StreamingPeerLink extends PeerLink {
         if (attempt != current) {
             // This response belongs to a call that has been replaced. Discard it but keep reading, because that call
             // closes only after all its responses have been read.
-            attempt.call.request(1);
+            attempt.call.request();
             return;
         }
         attempt.watchdog.progressed();
@@ -223,7 +221,7 @@ public final class StreamingPeerLink extends PeerLink {
         markConnected();
         config.listener.connected(peer, incarnation);
         queue.caughtUp();
-        attempt.call.request(1);
+        attempt.call.request();
         pump();
     }
 
@@ -231,7 +229,7 @@ public final class StreamingPeerLink extends PeerLink {
         if (reply.verdict().isAccepted()) {
             markHealthy();
             redialsAtOnce = true;
-            attempt.call.request(1);
+            attempt.call.request();
             // Call pump() even if there is nothing to send, because it also replaces the connection if the trusted
             // certificate authorities have changed.
             pump();
@@ -266,7 +264,7 @@ public final class StreamingPeerLink extends PeerLink {
         }
     }
 
-    private void onClose(Attempt attempt, Status status) {
+    private void onClose(Attempt attempt, CallStatus status) {
         dialer.checkLinkage(status);
         if (attempt == current) {
             current = null;
@@ -274,18 +272,18 @@ public final class StreamingPeerLink extends PeerLink {
             // Report a refused connection, which suggests that the peer has crashed. A connect timeout is also a
             // ConnectException and gets reported too. That is harmless, because the node treats the report only as a
             // hint.
-            if (wasAccepted && status.getCause() instanceof ConnectException) {
+            if (wasAccepted && status.cause() instanceof ConnectException) {
                 wasAccepted = false;
                 queue.reportRefusedConnection();
             }
-            lost(status.isOk() ? "the peer ended the stream" : GrpcStatusTranslator.text(status));
+            lost(status.isOk() ? "the peer ended the stream" : CallFailures.text(status));
         }
     }
 
     /** One connection attempt and its call. The callbacks run on the event loops. */
-    private final class Attempt extends ClientCall.Listener<byte[]> {
+    private final class Attempt implements ClientFrameStream.Listener {
         final String target;
-        final FramedClientCall call;
+        final ClientFrameStream call;
         final ProgressWatchdog watchdog;
         final long generation = dialer.generation();
 
@@ -297,7 +295,7 @@ public final class StreamingPeerLink extends PeerLink {
 
         boolean accepted;
 
-        Attempt(String target, FramedClientCall call, @Nullable InetAddress guess) {
+        Attempt(String target, ClientFrameStream call, @Nullable InetAddress guess) {
             this.guess = guess;
             this.target = target;
             this.call = call;
@@ -328,7 +326,7 @@ public final class StreamingPeerLink extends PeerLink {
         }
 
         @Override
-        public void onClose(Status status, Metadata trailers) {
+        public void onClose(CallStatus status) {
             serial.execute(() -> StreamingPeerLink.this.onClose(this, status));
         }
     }

@@ -42,7 +42,7 @@ public final class ClassLoaderLeakGuard {
             if (thrown instanceof IOException failure) {
                 throw failure;
             } else if (thrown instanceof LinkageError failure) {
-                throw LibraryCompatibilityCheck.explain(failure);
+                throw LinkageErrors.explain(failure);
             } else if (thrown instanceof Error failure) {
                 throw failure;
             }

@@ -3,16 +3,15 @@ package dev.coracle.transport.grpc.internal.support;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.node.transport.TerminationWaiter;
+import dev.coracle.transport.grpc.CallException;
 import io.netty.channel.EventLoopGroup;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The event loops that serve sockets, and the thread pools that process calls. */
@@ -28,9 +27,6 @@ public final class NetworkThreads {
     private static final int CONTROL_THREADS = 2;
 
     public final EventLoopGroup eventLoops;
-
-    /** The event loops that serve incoming gRPC connections. This may be the same group as {@link #eventLoops}. */
-    public final EventLoopGroup grpcLoops;
 
     /** The pool that runs the handlers of incoming requests. Application code may block its threads. */
     public final ThreadPoolExecutor handlers;
@@ -58,33 +54,38 @@ public final class NetworkThreads {
     private volatile Consumer<Throwable> errorListener = error -> {};
 
     /**
-     * The explanation of the first {@link LinkageError} in gRPC or Netty, or null if there was none. It is never
+     * The explanation of the first {@link LinkageError} in a library, or null if there was none. It is never
      * cleared, because incompatible libraries would fail again in the same way.
      */
     private volatile @Nullable IllegalStateException linkageFailure;
 
-    private NetworkThreads(int ioThreads, int grpcThreads, boolean serving, int callThreads) {
-        LibraryCompatibilityCheck.prepare(serving);
+    private NetworkThreads(int ioThreads, int callThreads) {
+
         handlers = DaemonThreadFactory.pool("coracle-call", callThreads);
         replies = DaemonThreadFactory.pool("coracle-call-answer", callThreads);
         pools = List.of(handlers, replies, control);
         eventLoops = EventLoops.start("coracle-net", ioThreads);
-        grpcLoops = grpcThreads == 0 ? eventLoops : EventLoops.start("coracle-net-grpc", grpcThreads);
+
         timer.prestartCoreThread();
     }
 
     /** Creates the threads for a client, which does not listen on a port. */
     public static NetworkThreads ofClient() {
-        return new NetworkThreads(1, 0, false, CALL_THREADS);
+        return new NetworkThreads(1, CALL_THREADS);
     }
 
     /** Creates the threads for a standalone member, or for a host with many Raft groups. */
-    public static NetworkThreads ofNode(int ioThreads, int grpcThreads, boolean host) {
-        return new NetworkThreads(ioThreads, grpcThreads, true, host ? HOST_CALL_THREADS : CALL_THREADS);
+    public static NetworkThreads ofNode(int ioThreads, boolean host) {
+        return new NetworkThreads(ioThreads, host ? HOST_CALL_THREADS : CALL_THREADS);
+    }
+
+    /** Returns the time by which the transport measures delays and deadlines. */
+    public static long nanoTime() {
+        return System.nanoTime();
     }
 
     /**
-     * Sets the listener for fatal errors. These are a {@code LinkageError} in gRPC or Netty, and any error that
+     * Sets the listener for fatal errors. These are a {@code LinkageError} in a library, and any error that
      * terminates a pool thread. This method must be called before the first request.
      */
     public void onError(Consumer<Throwable> listener) {
@@ -100,24 +101,34 @@ public final class NetworkThreads {
     }
 
     /**
-     * Checks whether a gRPC failure was caused by a {@link LinkageError}, which indicates incompatible libraries. The
+     * Checks whether a failure was caused by a {@link LinkageError}, which indicates incompatible libraries. The
      * first such failure is recorded, and reported to the error listener.
      */
     public void checkLinkage(@Nullable Throwable failure) {
-        Throwable error = LibraryCompatibilityCheck.linkageErrorIn(failure);
+        Throwable error = LinkageErrors.in(failure);
         if (error != null && linkageFailure == null) {
-            IllegalStateException explained = LibraryCompatibilityCheck.explain(error);
+            IllegalStateException explained = LinkageErrors.explain(error);
             linkageFailure = explained;
             control.execute(() -> errorListener.accept(explained));
         }
     }
 
     /**
-     * Returns an exception that explains why incompatible gRPC or Netty libraries prevent all calls, or null if they do
-     * not.
+     * Returns the failure of a request if incompatible libraries prevent all calls, or null if they do not.
+     *
+     * @param sent whether the request was written to a connection
      */
-    public @Nullable IllegalStateException linkageFailure() {
-        return linkageFailure;
+    public @Nullable CallException linkageFailure(boolean sent) {
+        IllegalStateException explained = linkageFailure;
+        if (explained == null) {
+            return null;
+        }
+        CallException failure = new CallException(
+                sent ? CallException.Kind.UNREACHABLE : CallException.Kind.REFUSED,
+                sent,
+                String.valueOf(explained.getMessage()));
+        failure.initCause(explained.getCause());
+        return failure;
     }
 
     /**
@@ -154,13 +165,7 @@ public final class NetworkThreads {
     public void close(long timeoutMillis) {
         pools.forEach(ThreadPoolExecutor::shutdown);
         pools.forEach(pool -> TerminationWaiter.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
-        List<EventLoopGroup> groups =
-                Stream.of(eventLoops, grpcLoops).distinct().toList();
-        for (EventLoopGroup group : groups) {
-            Future<?> unused = EventLoops.shutDown(group, timeoutMillis);
-        }
-        groups.forEach(
-                group -> TerminationWaiter.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
+        TerminationWaiter.upTo(timeoutMillis, EventLoops.shutDown(eventLoops, timeoutMillis)::await);
         // Run the remaining timeout tasks now, so that all pending calls fail. A call is still pending here if, for
         // example, the thread that should deliver its reply is blocked.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);

@@ -3,7 +3,7 @@ package dev.coracle.transport.grpc.internal.support;
 /** Helpers for the transport's logging: the logger's name, and the formatting of node IDs. */
 public final class TransportLogging {
     /** The logger of all classes of the transport. Users configure it by this name. */
-    public static final String LOGGER_NAME = "dev.coracle.transport.grpc.GrpcTransport";
+    public static final String LOGGER_NAME = "dev.coracle.transport.grpc.TcpTransport";
 
     private TransportLogging() {}
 

@@ -2,16 +2,14 @@ package dev.coracle.transport.grpc.internal.tls;
 
 import dev.coracle.node.transport.CertificateHostVerifier;
 import dev.coracle.node.transport.HostPort;
-import io.grpc.ChannelCredentials;
-import io.grpc.TlsChannelCredentials;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import java.util.List;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies the server's TLS certificate against a host name that the JDK's own verification rejects as malformed, such
@@ -27,9 +25,11 @@ public final class LenientHostNameVerifier extends ChannelInboundHandlerAdapter 
     /**
      * Adds this handler to an outgoing connection's pipeline, if the JDK cannot verify certificates for the address's
      * host name. The TLS handler must be added afterward.
+     *
+     * @param trusted the connection's trust manager, or null if the JDK provides it
      */
-    public static void maybeInstall(ChannelPipeline pipeline, ChannelCredentials credentials, HostPort address) {
-        if (!leavesHostsToJdk(credentials) || address.hasStandardHost()) {
+    public static void maybeInstall(ChannelPipeline pipeline, @Nullable TrustManager trusted, HostPort address) {
+        if (!leavesHostsToJdk(trusted) || address.hasStandardHost()) {
             return;
         }
         pipeline.addLast(new ChannelInboundHandlerAdapter() {
@@ -47,17 +47,14 @@ public final class LenientHostNameVerifier extends ChannelInboundHandlerAdapter 
     }
 
     /**
-     * Checks whether the credentials leave host name verification to the JDK. An application's custom trust manager may
+     * Checks whether a trust manager leaves host name verification to the JDK. An application's custom trust manager may
      * have its own rules.
      */
-    private static boolean leavesHostsToJdk(ChannelCredentials credentials) {
-        if (!(credentials instanceof TlsChannelCredentials tls)) {
-            return false;
-        }
-        List<TrustManager> trusted = tls.getTrustManagers();
+    private static boolean leavesHostsToJdk(@Nullable TrustManager trusted) {
+
         return trusted == null
-                || (trusted.get(0) instanceof RevocableTrust trust && trust.verifiesHostNames())
-                || trusted.get(0).getClass().getModule().equals(TrustManager.class.getModule());
+                || (trusted instanceof RevocableTrust trust && trust.verifiesHostNames())
+                || trusted.getClass().getModule().equals(TrustManager.class.getModule());
     }
 
     @Override

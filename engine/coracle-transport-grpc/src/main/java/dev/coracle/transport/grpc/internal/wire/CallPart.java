@@ -5,7 +5,6 @@ import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
-import io.grpc.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A connection starts with the caller's {@link #greeting}, to which the node responds with its own.
  *
  * @param number the ID that matches a response to its request
- * @param code in a response, the gRPC status code or {@link #WAITING}; in a request, 0 or {@link #BUNDLE}
+ * @param code in a response, the number of a {@link StatusCode} or {@link #WAITING}; in a request, 0 or {@link #BUNDLE}
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
  * @param payload an encoded {@link CallRequest}, or the bytes of the response
@@ -82,18 +81,18 @@ public record CallPart(
         return new CallPart(number, WAITING, false, "", NO_BYTES, List.of(), NO_RELEASE);
     }
 
-    public static CallPart reply(long number, Status status, boolean refused, byte @Nullable [] payload) {
+    public static CallPart reply(long number, CallStatus status, boolean refused, byte @Nullable [] payload) {
         return reply(number, status, refused, payload, NO_RELEASE);
     }
 
     public static CallPart reply(
-            long number, Status status, boolean refused, byte @Nullable [] payload, Runnable release) {
-        String text = status.getDescription() == null ? "" : status.getDescription();
+            long number, CallStatus status, boolean refused, byte @Nullable [] payload, Runnable release) {
+
         return new CallPart(
                 number,
-                status.getCode().value(),
+                status.code().ordinal(),
                 refused,
-                text,
+                status.text(),
                 payload == null ? NO_BYTES : payload,
                 List.of(),
                 release);
@@ -122,7 +121,7 @@ public record CallPart(
     }
 
     public boolean isOk() {
-        return code == Status.Code.OK.value();
+        return code == StatusCode.OK.ordinal();
     }
 
     /** Returns whether this message, received from a caller, carries a batch of requests. */
@@ -130,8 +129,8 @@ public record CallPart(
         return code == BUNDLE;
     }
 
-    public Status status() {
-        return Status.fromCodeValue(code).withDescription(text);
+    public CallStatus status() {
+        return StatusCode.of(code).withText(text);
     }
 
     private static final Codec<CallPart> PART = new Codec<>(Presence.IMPLICIT) {
@@ -162,7 +161,7 @@ public record CallPart(
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
                     case 5 -> {
-                        // BUNDLE, the code for a batch of requests, has the same value as gRPC's status CANCELLED. A
+                        // BUNDLE, the code for a batch of requests, has the same value as the status CANCELLED. A
                         // CANCELLED response has no payload, so a payload with this code is always a batch.
                         if (code == BUNDLE) {
                             bundle = in.message(RequestBatchCodec.CODEC, "CallPart.payload");

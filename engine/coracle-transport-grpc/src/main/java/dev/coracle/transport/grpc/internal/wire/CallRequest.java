@@ -44,6 +44,7 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload, St
             long clusterId = 0;
             long from = 0;
             long kind = 0;
+            long level = 0;
             Bytes payload = Bytes.EMPTY;
             String clusterKind = "";
             for (int number = in.next(); number != 0; number = in.next()) {
@@ -53,12 +54,14 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload, St
                     case 3 -> kind = in.counter("CallRequest.kind");
                     case 4 -> payload = Bytes.of(in.bytes("CallRequest.payload"));
                     case 5 -> clusterKind = in.string("CallRequest.cluster_kind");
+                    case 6 -> level = in.uint64("CallRequest.level");
                     default -> in.skip();
                 }
             }
             if (kind > Integer.MAX_VALUE) {
                 throw in.malformed("CallRequest.kind", kind + " is more than " + Integer.MAX_VALUE);
             }
+            SenderLevel.require(level, "CallRequest.level", in);
             return new CallRequest(clusterId, from, (int) kind, payload, clusterKind);
         }
     };

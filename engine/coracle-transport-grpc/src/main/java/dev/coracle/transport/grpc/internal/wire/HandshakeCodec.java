@@ -43,6 +43,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
     @Override
     protected Handshake read(ProtobufReader in) throws CodecException {
         long magic = 0;
+        long level = 0;
         long version = 0;
         long clusterId = 0;
         long group = 0;
@@ -66,12 +67,14 @@ public final class HandshakeCodec extends Codec<Handshake> {
                 case 9 -> in.uint64s(starts, "Handshake.starts");
                 case 11 -> clusterName = in.string("Handshake.cluster_name");
                 case 12 -> clusterKind = in.string("Handshake.cluster_kind");
+                case 13 -> level = in.uint64("Handshake.level");
                 default -> in.skip();
             }
         }
         if (magic != MAGIC) {
             throw in.malformed("Handshake.magic", Long.toHexString(magic) + " is not " + Long.toHexString(MAGIC));
         }
+        SenderLevel.require(level, "Handshake.level", in);
         return new Handshake(
                 (int) Math.min(version, Integer.MAX_VALUE),
                 clusterId,

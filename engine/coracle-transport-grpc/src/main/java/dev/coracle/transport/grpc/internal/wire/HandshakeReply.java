@@ -15,16 +15,8 @@ import java.io.IOException;
  *
  * @param verdict whether the handshake is accepted, and the reason if it is refused
  * @param incarnation the unique ID of the responding node's data directory
- * @param frames {@link #ALL_FRAMES} on a stream of messages, and otherwise 0
  */
-public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
-    /** Tells a caller that began with gRPC that it may use frames for messages, requests and snapshots. */
-    public static final long ALL_FRAMES = 2;
-
-    /** Creates the reply to the handshake of a snapshot transfer. */
-    public HandshakeReply(Verdict verdict, long incarnation) {
-        this(verdict, incarnation, 0);
-    }
+public record HandshakeReply(Verdict verdict, long incarnation) {
 
     public static final Codec<HandshakeReply> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
@@ -32,7 +24,6 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
             out.uint64(1, reply.verdict.isAccepted() ? 0 : numberOf(reply.verdict.code()));
             out.string(2, reply.verdict.text());
             out.uint64(3, reply.incarnation);
-            out.uint64(4, reply.frames);
         }
 
         @Override
@@ -40,18 +31,17 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
             long code = 0;
             String text = "";
             long incarnation = 0;
-            long frames = 0;
+
             for (int number = in.next(); number != 0; number = in.next()) {
                 switch (number) {
                     case 1 -> code = in.counter("HandshakeReply.code");
                     case 2 -> text = in.string("HandshakeReply.text");
                     case 3 -> incarnation = in.uint64("HandshakeReply.incarnation");
-                    case 4 -> frames = in.counter("HandshakeReply.frames");
+
                     default -> in.skip();
                 }
             }
-            return new HandshakeReply(
-                    code == 0 ? Verdict.ACCEPTED : Verdict.refused(codeOf(code), text), incarnation, frames);
+            return new HandshakeReply(code == 0 ? Verdict.ACCEPTED : Verdict.refused(codeOf(code), text), incarnation);
         }
     };
 

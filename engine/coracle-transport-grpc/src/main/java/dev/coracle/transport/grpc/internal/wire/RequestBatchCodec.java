@@ -64,6 +64,7 @@ public final class RequestBatchCodec {
         protected List<CallRequest> read(ProtobufReader in) throws CodecException {
             long clusterId = 0;
             long from = 0;
+            long level = 0;
             String clusterKind = "";
             List<Request> requests = new ArrayList<>();
             for (int number = in.next(); number != 0; number = in.next()) {
@@ -72,10 +73,12 @@ public final class RequestBatchCodec {
                     case 2 -> from = in.uint64("Bundle.from");
                     case 3 -> clusterKind = in.string("Bundle.cluster_kind");
                     case 4 -> requests.add(in.message(REQUEST, "Bundle.request"));
+                    case 5 -> level = in.uint64("Bundle.level");
                     default -> in.skip();
                 }
                 checkCount(requests, in);
             }
+            SenderLevel.require(level, "Bundle.level", in);
             List<CallRequest> section = new ArrayList<>(requests.size());
             for (Request request : requests) {
                 section.add(new CallRequest(clusterId, from, request.kind, request.payload, clusterKind));

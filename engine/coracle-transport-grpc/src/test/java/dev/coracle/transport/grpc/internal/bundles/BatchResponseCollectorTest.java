@@ -6,7 +6,7 @@ import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +28,7 @@ class BatchResponseCollectorTest {
                     .toList()));
 
     private void answer(long number, int bytes) {
-        bundle.add(CallPart.reply(number, Status.OK, false, new byte[bytes]));
+        bundle.add(CallPart.reply(number, CallStatus.OK, false, new byte[bytes]));
     }
 
     @Test

@@ -8,8 +8,9 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -110,7 +111,7 @@ class OutgoingCallsTest {
     }
 
     private void answer(int kind) {
-        receive(CallPart.reply(numbers.get(kind), Status.OK, false, new byte[kind]));
+        receive(CallPart.reply(numbers.get(kind), CallStatus.OK, false, new byte[kind]));
     }
 
     /** Sends a request in a bundle with four others. */
@@ -254,7 +255,7 @@ class OutgoingCallsTest {
     @Test
     void theWindowOpensOnlyWhenTheRepliesHaveBeenDelivered() {
         closeWindow();
-        Runnable delivery = calls.receive(List.of(CallPart.reply(numbers.get(1), Status.OK, false, null)));
+        Runnable delivery = calls.receive(List.of(CallPart.reply(numbers.get(1), CallStatus.OK, false, null)));
         var unused = List.of(send(3), send(4));
         delivery.run();
         calls.resume();
@@ -321,13 +322,12 @@ class OutgoingCallsTest {
                 new CallRequest(7, 2, 5, Bytes.of((byte) 1), "store"),
                 new CallRequest(7, 2, 20, Bytes.of((byte) 2), "store"),
                 new CallRequest(8, 2, 5, Bytes.of((byte) 3)));
-        String written = "0a19080710021a0573746f72652205080512010122050814120102" + "0a0b0808100222050805120103";
+
         assertThat(HexFormat.of().formatHex(RequestBatchCodec.CODEC.encode(requests)))
                 .as("each section ends with the level")
                 .isEqualTo("0a1b080710021a0573746f72652205080512010122050814120102280b"
                         + "0a0d0808100222050805120103280b");
-        assertThat(RequestBatchCodec.CODEC.decode(HexFormat.of().parseHex(written)))
-                .isEqualTo(requests);
+
         assertThat(RequestBatchCodec.CODEC.decode(RequestBatchCodec.CODEC.encode(requests)))
                 .isEqualTo(requests);
     }
@@ -343,7 +343,7 @@ class OutgoingCallsTest {
 
         CompletableFuture<byte[]> unknown = calls.add(new CallRequest(9, 0, 3, Bytes.EMPTY), LONG_NANOS, true);
         timers.pass(0);
-        Status refusal = Status.FAILED_PRECONDITION.withDescription("cluster: it is 7 here, the caller has 9");
+        CallStatus refusal = StatusCode.FAILED_PRECONDITION.withText("cluster: it is 7 here, the caller has 9");
         receive(CallPart.reply(numbers.get(3), refusal, true, null));
 
         assertThat(failure(unknown).isOtherCluster()).isTrue();

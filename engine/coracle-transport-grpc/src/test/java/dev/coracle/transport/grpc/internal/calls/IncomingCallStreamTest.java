@@ -4,18 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.node.transport.ConnectionLimit;
+import dev.coracle.transport.grpc.internal.frames.FrameStream;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
+import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.Attributes;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -23,16 +22,16 @@ import org.junit.jupiter.api.Test;
 
 /** What a node does with frames of requests, seen from the connection. */
 class IncomingCallStreamTest {
-    private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
+    private final NetworkThreads threads = NetworkThreads.ofNode(1, false);
 
     /** The connection, which notes for how many frames it is asked. */
-    private static final class Asked extends ServerCall<byte[], LazilySerializedPayload> {
+    private static final class Asked implements FrameStream.Accepted {
         volatile int frames;
         volatile boolean ready = true;
 
         @Override
-        public void request(int count) {
-            frames += count;
+        public void request() {
+            frames += 1;
         }
 
         @Override
@@ -41,27 +40,19 @@ class IncomingCallStreamTest {
         }
 
         @Override
-        public void sendHeaders(Metadata headers) {}
+        public void send(LazilySerializedPayload message) {}
 
         @Override
-        public void sendMessage(LazilySerializedPayload message) {}
+        public void end(CallStatus status) {}
 
         @Override
-        public void close(Status status, Metadata trailers) {}
-
-        @Override
-        public boolean isCancelled() {
+        public boolean hasEnded() {
             return false;
         }
 
         @Override
-        public MethodDescriptor<byte[], LazilySerializedPayload> getMethodDescriptor() {
-            return GrpcMethods.MESSAGES.server;
-        }
-
-        @Override
-        public Attributes getAttributes() {
-            return Attributes.EMPTY;
+        public Connection caller() {
+            return new Connection(null, null);
         }
     }
 
@@ -77,7 +68,7 @@ class IncomingCallStreamTest {
     @Test
     void requestsWaitForACallerThatDoesNotReadItsAnswers() {
         Asked connection = new Asked();
-        GrpcSettings config = new GrpcSettings();
+        TcpSettings config = new TcpSettings();
         config.clusterId = 1;
         config.callHandler = (from, kind, request, reply) -> reply.answer(request);
         IncomingCallStream calls = new IncomingCallStream(
@@ -86,7 +77,8 @@ class IncomingCallStreamTest {
                 new RequestDispatcher(10, 100, 100, RequestMemoryLimiter.PROCESS),
                 new RpcService(config, new LocalGroupRegistry(config)),
                 1 << 20,
-                connection);
+                connection,
+                new AcceptedConnection(null, new ConnectionLimit(48).accept(() -> {}), null));
         calls.onMessage(frame(1 << 20));
         assertThat(connection.frames).isEqualTo(2);
         connection.ready = false;

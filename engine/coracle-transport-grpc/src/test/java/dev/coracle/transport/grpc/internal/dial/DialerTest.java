@@ -2,12 +2,10 @@ package dev.coracle.transport.grpc.internal.dial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.transport.grpc.internal.frames.ClientFrameStream;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import io.grpc.ClientCall;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.Metadata;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.channels.ClosedChannelException;
@@ -21,22 +19,23 @@ class DialerTest {
     @Timeout(60)
     void aConnectionAttemptAfterCloseFailsBeforeItCreatesASocket() throws Exception {
         NetworkThreads threads = NetworkThreads.ofClient();
-        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1024, 1);
-        dialer.close(1_000);
+        Dialer dialer = new Dialer(null, threads);
+
         threads.close(1_000);
-        CompletableFuture<Status> outcome = new CompletableFuture<>();
+        CompletableFuture<CallStatus> outcome = new CompletableFuture<>();
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + peer.getLocalPort();
-            dialer.newFramedCall(address, null, FrameConnection.CALLS, 1024, Runnable::run)
-                    .start(
-                            new ClientCall.Listener<>() {
-                                @Override
-                                public void onClose(Status status, Metadata trailers) {
-                                    outcome.complete(status);
-                                }
-                            },
-                            new Metadata());
-            assertThat(outcome.get().getCause()).isInstanceOf(ClosedChannelException.class);
+            dialer.newStream(address, null, FrameConnection.CALLS, 1024, Runnable::run)
+                    .start(new ClientFrameStream.Listener() {
+                        @Override
+                        public void onMessage(byte[] bytes) {}
+
+                        @Override
+                        public void onClose(CallStatus status) {
+                            outcome.complete(status);
+                        }
+                    });
+            assertThat(outcome.get().cause()).isInstanceOf(ClosedChannelException.class);
         }
     }
 }

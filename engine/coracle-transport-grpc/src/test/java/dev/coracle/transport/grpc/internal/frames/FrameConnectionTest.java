@@ -2,7 +2,7 @@ package dev.coracle.transport.grpc.internal.frames;
 
 import static dev.coracle.contracts.TransportContract.append;
 import static dev.coracle.contracts.TransportContract.heartbeat;
-import static dev.coracle.transport.grpc.GrpcTransportTest.CLUSTER;
+import static dev.coracle.transport.grpc.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.internal.Codec;
@@ -13,22 +13,20 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.grpc.BreakableLine;
-import dev.coracle.transport.grpc.GrpcTransportTest;
 import dev.coracle.transport.grpc.RawPeer;
+import dev.coracle.transport.grpc.TcpTransportTest;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.Batch;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.Attributes;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -54,7 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** How nodes talk without gRPC, and what becomes of those who say something else. */
+/** How nodes talk in frames, and what becomes of those who say something else. */
 @Tag("slow")
 @Tag("jdk")
 public class FrameConnectionTest {
@@ -71,25 +69,25 @@ public class FrameConnectionTest {
         }
     }
 
-    private static GrpcTransportConfig.Builder config(long id) {
-        return GrpcTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
+    private static TcpTransportConfig.Builder config(long id) {
+        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
-    private GrpcTransport open(GrpcTransportConfig.Builder config, RecordingInbound in) throws IOException {
-        GrpcTransport transport = GrpcTransport.bind(config.build());
+    private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
+        TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         transport.start(in);
         return transport;
     }
 
-    private BreakableLine line(GrpcTransport target) throws IOException {
+    private BreakableLine line(TcpTransport target) throws IOException {
         BreakableLine line = new BreakableLine(target.boundAddress(), Long.MAX_VALUE);
         opened.add(line);
         return line;
     }
 
-    private RawPeer peer(GrpcTransport transport) {
-        RawPeer peer = RawPeer.framed(transport.boundAddress());
+    private RawPeer peer(TcpTransport transport) {
+        RawPeer peer = new RawPeer(transport.boundAddress(), FrameConnection.PREFACE);
         opened.add(peer);
         return peer;
     }
@@ -103,7 +101,7 @@ public class FrameConnectionTest {
     }
 
     /** Sends until something arrives: before the two are connected messages are dropped. */
-    public static void greet(GrpcTransport from, RecordingInbound to, long commit) throws InterruptedException {
+    public static void greet(TcpTransport from, RecordingInbound to, long commit) throws InterruptedException {
         Message arrived = null;
         while (arrived == null || arrived.commit() != commit) {
             from.send(0, heartbeat(1, 2, commit));
@@ -114,7 +112,7 @@ public class FrameConnectionTest {
 
     @Test
     void nodesConnectWithFramesAlone() throws Exception {
-        GrpcTransport a = open(config(1), new RecordingInbound());
+        TcpTransport a = open(config(1), new RecordingInbound());
         BreakableLine line = line(open(config(2), inbound));
         a.setPeer(2, line.address());
         greet(a, inbound, 1);
@@ -127,7 +125,7 @@ public class FrameConnectionTest {
 
     @Test
     void aLongFrameArrivesWhole() throws Exception {
-        GrpcTransport a = open(config(1), new RecordingInbound());
+        TcpTransport a = open(config(1), new RecordingInbound());
         a.setPeer(2, open(config(2), inbound).boundAddress());
         greet(a, inbound, 1);
         byte[] data = new byte[1_000_000];
@@ -153,7 +151,7 @@ public class FrameConnectionTest {
     /** Both sides reuse their buffers, so no message may keep a part of one. */
     @Test
     void framesOfAllSizesKeepTheirBytesWhenLaterOnesArrive() throws Exception {
-        GrpcTransport a = open(config(1), new RecordingInbound());
+        TcpTransport a = open(config(1), new RecordingInbound());
         a.setPeer(2, open(config(2), inbound).boundAddress());
         greet(a, inbound, 1);
         Random random = new Random(SEED);
@@ -178,10 +176,9 @@ public class FrameConnectionTest {
     @Test
     void framesLeaveInTheOrderInWhichTheyWereSentWhicheverThreadSendsThem() throws Exception {
         int length = 10_000_000;
-        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
-        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, length, 1);
+        NetworkThreads threads = NetworkThreads.ofNode(1, false);
+        Dialer dialer = new Dialer(null, threads);
         opened.add(() -> {
-            dialer.close(1_000);
             threads.close(1_000);
         });
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -220,10 +217,19 @@ public class FrameConnectionTest {
 
     @Test
     void nothingFollowsAWriteThatFailed() throws Exception {
-        NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
+        NetworkThreads threads = NetworkThreads.ofNode(1, false);
         opened.add(() -> threads.close(1_000));
-        FrameConnection connection = new FramedServerCall(
-                        Attributes.EMPTY, 100, Runnable::run, call -> new ServerCall.Listener<>() {})
+        FrameConnection connection = new ServerFrameStream(
+                        new Connection(null, null), 100, Runnable::run, call -> new ServerFrameStream.Listener() {
+                            @Override
+                            public void onMessage(byte[] message) {}
+
+                            @Override
+                            public void onHalfClose() {}
+
+                            @Override
+                            public void onCancel() {}
+                        })
                 .connection;
         ThreadSafeSocketChannel channel = new ThreadSafeSocketChannel();
         channel.pipeline().addLast(new ChannelOutboundHandlerAdapter() {
@@ -265,8 +271,8 @@ public class FrameConnectionTest {
     }
 
     private void assertReachedWithoutItsName(String listenAddress) throws Exception {
-        GrpcTransport a = open(config(1), new RecordingInbound());
-        GrpcTransport b = open(
+        TcpTransport a = open(config(1), new RecordingInbound());
+        TcpTransport b = open(
                 config(2)
                         .listenAddress(listenAddress)
                         .callHandler((from, kind, request, responder) -> responder.answer(request)),
@@ -283,7 +289,7 @@ public class FrameConnectionTest {
 
     @Test
     void whoeverDiffersIsToldWhatDiffers() throws Exception {
-        GrpcTransport transport = open(config(1), inbound);
+        TcpTransport transport = open(config(1), inbound);
         RawPeer peer = peer(transport);
         peer.send(HandshakeCodec.INSTANCE.encode(handshake(CLUSTER + 1)));
         assertThat(peer.answer().verdict().text()).contains("cluster: it is 77 here, the caller has 78");
@@ -292,18 +298,18 @@ public class FrameConnectionTest {
 
     @Test
     void aFrameOverTheLimitIsRefusedBeforeItCame() throws Exception {
-        GrpcTransport transport = open(config(1).maxFrameBytes(100_000).chunkBytes(1_000), inbound);
+        TcpTransport transport = open(config(1).maxFrameBytes(100_000).chunkBytes(1_000), inbound);
         RawPeer peer = peer(transport);
         peer.send(HandshakeCodec.INSTANCE.encode(handshake(CLUSTER)));
         assertThat(peer.answer().verdict().isAccepted()).isTrue();
         peer.send(new byte[200_000]);
-        Status end = RecordingInbound.next(peer.end);
-        assertThat(end.getDescription()).isEqualTo("a frame of 200000 bytes is more than the limit of 100000");
+        CallStatus end = RecordingInbound.next(peer.end);
+        assertThat(end.text()).isEqualTo("a frame of 200000 bytes is more than the limit of 100000");
     }
 
     @Test
     void framesMayComeByteByByte() throws Exception {
-        GrpcTransport transport = open(config(1), inbound);
+        TcpTransport transport = open(config(1), inbound);
         try (Socket socket = connect(transport)) {
             for (byte one : conversation(
                     FrameConnection.PREFACE, HandshakeCodec.INSTANCE.encode(handshake(CLUSTER)), batch(5))) {
@@ -313,14 +319,13 @@ public class FrameConnectionTest {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             assertThat(in.readByte()).isEqualTo(FrameConnection.MESSAGE);
             byte[] answer = in.readNBytes(in.readInt());
-            assertThat(HandshakeReply.CODEC.decode(answer))
-                    .isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.ALL_FRAMES));
+            assertThat(HandshakeReply.CODEC.decode(answer)).isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001));
         }
     }
 
     @Test
     void whoeverSaysNothingIsClosed() throws Exception {
-        GrpcTransport transport = open(config(1).handshakeTimeout(Duration.ofMillis(50)), inbound);
+        TcpTransport transport = open(config(1).handshakeTimeout(Duration.ofMillis(50)), inbound);
         try (Socket silent = connect(transport);
                 Socket half = connect(transport)) {
             half.getOutputStream().write(FrameConnection.PREFACE);
@@ -333,7 +338,7 @@ public class FrameConnectionTest {
     @Test
     void noConnectionOutlivesATransportThatClosesWhileItIsOpened() throws Exception {
         for (int round = 0; round < 20; round++) {
-            GrpcTransport transport = open(config(1), inbound);
+            TcpTransport transport = open(config(1), inbound);
             List<Socket> sockets = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
                 sockets.add(connect(transport));
@@ -358,7 +363,7 @@ public class FrameConnectionTest {
     @Test
     void damagedFramesEndTheirConnectionAlone() throws Exception {
         Mutations mutations = new Mutations("a conversation in frames", SEED);
-        GrpcTransport transport = open(config(1), inbound);
+        TcpTransport transport = open(config(1), inbound);
         byte[] sound = conversation(
                 FrameConnection.PREFACE, HandshakeCodec.INSTANCE.encode(handshake(CLUSTER)), batch(1), batch(2));
         for (int round = 0; round < 300; round++) {
@@ -378,7 +383,7 @@ public class FrameConnectionTest {
         assertThat(inbound.next().commit()).isEqualTo(9);
     }
 
-    private static Socket connect(GrpcTransport transport) throws IOException {
+    private static Socket connect(TcpTransport transport) throws IOException {
         HostPort address = HostPort.parse(transport.boundAddress(), "address");
         Socket socket = new Socket(address.host(), address.port());
         socket.setSoTimeout(20_000);

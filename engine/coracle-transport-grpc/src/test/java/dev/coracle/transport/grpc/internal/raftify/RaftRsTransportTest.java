@@ -6,8 +6,8 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
-import dev.coracle.transport.grpc.GrpcTransportTest;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.unary.TestNodes;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 class RaftRsTransportTest extends TransportContract {
     @Override
     protected Transport open(long id, String address, SnapshotStore snapshots) throws IOException {
-        return GrpcTransport.bind(GrpcTransportTest.patient(id, address, snapshots)
+        return TcpTransport.bind(TestNodes.patient(id, address, snapshots)
                 .dialect(Dialect.RAFT_RS)
                 .build());
     }
 
     @Override
     protected String addressOf(Transport transport) {
-        return ((GrpcTransport) transport).boundAddress();
+        return ((TcpTransport) transport).boundAddress();
     }
 
     @Test

@@ -34,14 +34,15 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.GrpcClient;
-import dev.coracle.transport.grpc.GrpcTransportTest;
 import dev.coracle.transport.grpc.RaftServiceClient;
-import dev.coracle.transport.grpc.RawPeer;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.grpc.internal.unary.RawGrpcPeer;
+import dev.coracle.transport.grpc.internal.unary.TestNodes;
+import dev.coracle.transport.grpc.internal.unary.UnaryMethods;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
@@ -203,8 +204,8 @@ class RaftServiceTest {
         }
     }
 
-    private GrpcTransport open(Dialect dialect, RaftServiceHandler handler) throws Exception {
-        GrpcTransport transport = GrpcTransport.bind(GrpcTransportTest.config(1, "127.0.0.1:0", snapshots)
+    private TcpTransport open(Dialect dialect, RaftServiceHandler handler) throws Exception {
+        TcpTransport transport = TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots)
                 .dialect(dialect)
                 .raftServiceHandler(handler)
                 .build());
@@ -223,14 +224,15 @@ class RaftServiceTest {
     @MethodSource("calls")
     void theClientWritesAndReadsRaftifysBytes(Golden golden) throws Exception {
         BlockingQueue<byte[]> requests = new LinkedBlockingQueue<>();
-        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, RequestMemoryLimiter.PROCESS);
+        UnaryMethods unary =
+                new UnaryMethods(new RequestDispatcher(10, 1 << 20, 1 << 20, RequestMemoryLimiter.PROCESS));
         Server raftify = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder("raft_service.RaftService")
                         .addMethod(
                                 RaftServiceMethods.unary(golden.method).server,
-                                unary.method((bytes, connection, reply) -> {
+                                unary.limited((bytes, connection, reply) -> {
                                     requests.add(bytes);
                                     reply.done(LazilySerializedPayload.of(HEX.parseHex(golden.response)));
                                 }))
@@ -247,8 +249,8 @@ class RaftServiceTest {
     @MethodSource("calls")
     void theServiceReadsAndWritesRaftifysBytes(Golden golden) throws Exception {
         Framework framework = new Framework(golden.answer);
-        GrpcTransport transport = open(Dialect.RAFT_RS, framework);
-        try (RawPeer raftify = new RawPeer(transport.boundAddress(), RaftServiceMethods.unary(golden.method))) {
+        TcpTransport transport = open(Dialect.RAFT_RS, framework);
+        try (RawGrpcPeer raftify = new RawGrpcPeer(transport.boundAddress(), RaftServiceMethods.unary(golden.method))) {
             raftify.send(HEX.parseHex(golden.request)).finish();
             assertThat(RecordingInbound.next(raftify.answers)).asHexString().isEqualToIgnoringCase(golden.response);
             assertThat(raftify.end().isOk()).isTrue();
@@ -263,7 +265,7 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotIsStoredBeforeItsMessageIsHandedIn() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
         Message.InstallSnapshot message = new Message.InstallSnapshot(
                 2, 1, 3, new Snapshot(TransportContract.METADATA, Bytes.of((byte) 7, (byte) 8)));
         client(transport.boundAddress()).sendMessage(message, LONG).get();
@@ -294,7 +296,7 @@ class RaftServiceTest {
 
     @Test
     void aCommandWithoutItsProposersNumberDoesNotGetIn() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
         byte[] data = {1};
         Message without = new Message.Propose(2, 1, List.of(new Entry(0, 0, EntryType.NORMAL, data, new byte[7])));
         assertRefused(transport, without, "a command's context must be its proposer's number");
@@ -305,8 +307,8 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotMayBeLongerThanAFrame() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
-        byte[] data = new byte[GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES + 1];
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        byte[] data = new byte[TcpTransportConfig.DEFAULT_MAX_FRAME_BYTES + 1];
         MemorySnapshotStore sending = new MemorySnapshotStore();
         sending.put(TransportContract.METADATA, data);
         send(transport, sending, 256 << 20, false);
@@ -316,7 +318,7 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotAboveTheLimitIsNotSent() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
         MemorySnapshotStore sending = new MemorySnapshotStore();
         sending.put(TransportContract.METADATA, new byte[1_001]);
         send(transport, sending, 1_000, true);
@@ -325,7 +327,7 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotThatCannotBeReadIsReported() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
         MemorySnapshotStore unreadable = new MemorySnapshotStore() {
             @Override
             public Source open(long group, EntryId id) throws StorageException {
@@ -373,13 +375,13 @@ class RaftServiceTest {
         }
     }
 
-    private void send(GrpcTransport to, MemorySnapshotStore store, int maxBytes, boolean fails) throws Exception {
+    private void send(TcpTransport to, MemorySnapshotStore store, int maxBytes, boolean fails) throws Exception {
         send(to.boundAddress(), store, maxBytes, Duration.ofMinutes(1), fails);
     }
 
     private void send(String address, MemorySnapshotStore store, int maxBytes, Duration patience, boolean fails)
             throws Exception {
-        GrpcTransport from = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", store)
+        TcpTransport from = TcpTransport.bind(TestNodes.config(2, "127.0.0.1:0", store)
                 .dialect(Dialect.RAFT_RS)
                 .maxSnapshotMessageBytes(maxBytes)
                 .snapshotStallTimeout(patience)
@@ -394,7 +396,7 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotAboveTheLimitIsRefusedWithTheSettingsName() throws Exception {
-        GrpcTransport transport = GrpcTransport.bind(GrpcTransportTest.config(1, "127.0.0.1:0", snapshots)
+        TcpTransport transport = TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots)
                 .dialect(Dialect.RAFT_RS)
                 .maxFrameBytes(10_000)
                 .chunkBytes(1_000)
@@ -422,9 +424,9 @@ class RaftServiceTest {
 
     @Test
     void requestsAreNoLongerThanAFrameWhateverSnapshotsAre() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new ProposeResponse("")));
-        try (RawPeer peer = new RawPeer(transport.boundAddress(), RaftServiceMethods.unary("Propose"))) {
-            int most = GrpcTransportConfig.DEFAULT_MAX_FRAME_BYTES;
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new ProposeResponse("")));
+        try (RawGrpcPeer peer = new RawGrpcPeer(transport.boundAddress(), RaftServiceMethods.unary("Propose"))) {
+            int most = TcpTransportConfig.DEFAULT_MAX_FRAME_BYTES;
             Status status = peer.send(new byte[most + 1]).finish().end();
             assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(status.getDescription())
@@ -434,14 +436,14 @@ class RaftServiceTest {
 
     @Test
     void messagesAreRefusedInAnotherDialect() throws Exception {
-        GrpcTransport transport = open(Dialect.NATIVE, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.NATIVE, new Framework(new Empty()));
         assertRefused(
                 transport, new Message.Heartbeat(2, 1, 3, 4, Bytes.EMPTY), "the dialect of this cluster is NATIVE");
     }
 
     @Test
     void messagesFromNobodyFromSelfToOthersOrFromRemovedNodesAreRefused() throws Exception {
-        GrpcTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
+        TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
         transport.removePeer(9);
         assertRefused(transport, new Message.Heartbeat(0, 1, 3, 4, Bytes.EMPTY), "Message.from: 0");
         assertRefused(transport, new Message.Heartbeat(1, 1, 3, 4, Bytes.EMPTY), "Message.from: 1");
@@ -453,7 +455,7 @@ class RaftServiceTest {
         assertThat(inbound.messages).isEmpty();
     }
 
-    private void assertRefused(GrpcTransport transport, Message message, String text) {
+    private void assertRefused(TcpTransport transport, Message message, String text) {
         assertThatThrownBy(() -> client(transport.boundAddress())
                         .sendMessage(message, LONG)
                         .get())
@@ -464,7 +466,7 @@ class RaftServiceTest {
 
     @Test
     void aHandlersFailureIsTold() throws Exception {
-        GrpcTransport transport = open(Dialect.NATIVE, new Framework(new Empty()) {
+        TcpTransport transport = open(Dialect.NATIVE, new Framework(new Empty()) {
             @Override
             public void leaveJoint(Reply<Empty> reply) {
                 reply.failed("not joint");
@@ -478,8 +480,8 @@ class RaftServiceTest {
 
     @Test
     void damagedRequestsAreRefused() throws Exception {
-        GrpcTransport transport = open(Dialect.NATIVE, new Framework(new ProposeResponse("")));
-        try (RawPeer peer = new RawPeer(transport.boundAddress(), RaftServiceMethods.unary("Propose"))) {
+        TcpTransport transport = open(Dialect.NATIVE, new Framework(new ProposeResponse("")));
+        try (RawGrpcPeer peer = new RawGrpcPeer(transport.boundAddress(), RaftServiceMethods.unary("Propose"))) {
             Status status = peer.send(new byte[] {0x0a, 9}).finish().end();
             assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
             assertThat(status.getDescription()).contains("ProposeArgs.msg");
@@ -488,8 +490,8 @@ class RaftServiceTest {
 
     @Test
     void withoutAHandlerRequestsAreUnknown() throws Exception {
-        GrpcTransport transport = GrpcTransport.bind(
-                GrpcTransportTest.config(1, "127.0.0.1:0", snapshots).build());
+        TcpTransport transport =
+                TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots).build());
         opened.add(transport);
         assertThatThrownBy(() -> client(transport.boundAddress()).getPeers(LONG).get())
                 .cause()

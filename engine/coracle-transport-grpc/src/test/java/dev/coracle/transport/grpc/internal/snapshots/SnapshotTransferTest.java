@@ -2,7 +2,7 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import static dev.coracle.contracts.TransportContract.METADATA;
 import static dev.coracle.contracts.TransportContract.install;
-import static dev.coracle.transport.grpc.GrpcTransportTest.CLUSTER;
+import static dev.coracle.transport.grpc.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.internal.EtcdCodec;
@@ -16,21 +16,22 @@ import dev.coracle.raft.MessageType;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.grpc.BreakableLine;
-import dev.coracle.transport.grpc.GrpcTransportTest;
 import dev.coracle.transport.grpc.RawPeer;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
-import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
+import dev.coracle.transport.grpc.TcpTransportTest;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
+import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.CallStatus;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.Status;
+import dev.coracle.transport.grpc.internal.wire.StatusCode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -74,12 +75,12 @@ class SnapshotTransferTest {
         }
     }
 
-    private static GrpcTransportConfig.Builder config(long id, MemorySnapshotStore snapshots) {
-        return GrpcTransportTest.config(id, "127.0.0.1:0", snapshots);
+    private static TcpTransportConfig.Builder config(long id, MemorySnapshotStore snapshots) {
+        return TcpTransportTest.config(id, "127.0.0.1:0", snapshots);
     }
 
-    private GrpcTransport open(GrpcTransportConfig.Builder config, RecordingInbound in) throws IOException {
-        GrpcTransport transport = GrpcTransport.bind(config.build());
+    private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
+        TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         transport.start(in);
         return transport;
@@ -94,20 +95,20 @@ class SnapshotTransferTest {
     }
 
     /** Somebody who sends a snapshot to node 2 by hand. */
-    private RawPeer announce(GrpcTransport to, long from, long incarnation, SnapshotMetadata metadata, long size) {
+    private RawPeer announce(TcpTransport to, long from, long incarnation, SnapshotMetadata metadata, long size) {
         return announce(to, from, incarnation, 3, metadata, size);
     }
 
     private RawPeer announce(
-            GrpcTransport to, long from, long incarnation, long term, SnapshotMetadata metadata, long size) {
-        RawPeer peer = new RawPeer(to.boundAddress(), GrpcMethods.SNAPSHOT);
+            TcpTransport to, long from, long incarnation, long term, SnapshotMetadata metadata, long size) {
+        RawPeer peer = new RawPeer(to.boundAddress(), FrameConnection.SNAPSHOT);
         opened.add(peer);
         Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "", List.of(), "", "");
         Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
         return peer.send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, message, size)));
     }
 
-    private RawPeer announce(GrpcTransport to, long size) {
+    private RawPeer announce(TcpTransport to, long size) {
         return announce(to, 1, 1001, METADATA, size);
     }
 
@@ -135,7 +136,7 @@ class SnapshotTransferTest {
     }
 
     /** Sends the bytes 1 and 2 of a snapshot of four, and breaks off when they are there. */
-    private void sendHalf(GrpcTransport to, long from, SnapshotMetadata metadata) throws Exception {
+    private void sendHalf(TcpTransport to, long from, SnapshotMetadata metadata) throws Exception {
         RawPeer peer = announce(to, from, 1000 + from, metadata, 4);
         assertHolds(peer);
         peer.send(chunk(0, (byte) 1, (byte) 2));
@@ -169,10 +170,10 @@ class SnapshotTransferTest {
     void aBrokenTransferGoesOnWhereItStopped(boolean framed) throws Exception {
         byte[] data = randomData(5_000_000);
         sending.put(METADATA, data);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         BreakableLine line = new BreakableLine(b.boundAddress(), 2_000_000);
         opened.add(line);
-        GrpcTransport a = open(config(1, sending).chunkBytes(10_000), sender);
+        TcpTransport a = open(config(1, sending).chunkBytes(10_000), sender);
         a.setPeer(2, line.address());
         if (framed) {
             FrameConnectionTest.greet(a, receiver, 1);
@@ -206,10 +207,10 @@ class SnapshotTransferTest {
     void aReceiverThatRestartsGetsItFromTheBeginning() throws Exception {
         byte[] data = randomData(5_000_000);
         sending.put(METADATA, data);
-        GrpcTransport first = open(config(2, receiving), receiver);
+        TcpTransport first = open(config(2, receiving), receiver);
         BreakableLine line = new BreakableLine(first.boundAddress(), 2_000_000);
         opened.add(line);
-        GrpcTransport a = open(config(1, sending), sender);
+        TcpTransport a = open(config(1, sending), sender);
         a.setPeer(2, line.address());
         a.send(0, install(1, 2));
         receiving.awaitWritten(1_000_000);
@@ -217,7 +218,7 @@ class SnapshotTransferTest {
         first.close();
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
         WatchedSnapshotStore again = new WatchedSnapshotStore();
-        GrpcTransport second = open(config(2, again), receiver);
+        TcpTransport second = open(config(2, again), receiver);
         a.setPeer(2, second.boundAddress());
         line.close();
 
@@ -229,9 +230,9 @@ class SnapshotTransferTest {
     void whatIsHeldOfAnotherSnapshotOfTheSameNameIsSentAnew() throws Exception {
         byte[] data = {5, 6, 7, 8};
         sending.put(METADATA, data);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         sendHalf(b, 1, METADATA);
-        GrpcTransport a = open(config(1, sending), sender);
+        TcpTransport a = open(config(1, sending), sender);
         a.setPeer(2, b.boundAddress());
 
         a.send(0, install(1, 2));
@@ -243,7 +244,7 @@ class SnapshotTransferTest {
 
     @Test
     void onlyTheSameSenderGoesOnWithTheSameSnapshot() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         sendHalf(b, 1, METADATA);
         assertHolds(announce(b, 1, 1001, METADATA, 4), (byte) 1, (byte) 2);
         assertHolds(announce(b, 1, 1001, METADATA, 5));
@@ -257,7 +258,7 @@ class SnapshotTransferTest {
 
     @Test
     void aNewerConnectionForTheSameSnapshotReplacesTheOlderOne() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         RawPeer older = announce(b, 4);
         assertHolds(older);
         older.send(chunk(0, (byte) 1, (byte) 2));
@@ -265,7 +266,7 @@ class SnapshotTransferTest {
 
         RawPeer newer = announce(b, 4);
 
-        assertThat(older.end().getCode()).isEqualTo(Status.Code.ABORTED);
+        assertThat(older.end().code()).isEqualTo(StatusCode.ABORTED);
         assertHolds(newer, (byte) 1, (byte) 2);
         byte[] data = {1, 2, 3, 4};
         newer.send(chunk(2, (byte) 3, (byte) 4)).send(end(data));
@@ -275,20 +276,20 @@ class SnapshotTransferTest {
 
     @Test
     void aLaterLeaderTakesThePlaceOfAnEarlierOneThatIsStillSending() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         RawPeer earlier = announce(b, 4);
         assertHolds(earlier);
 
         assertHolds(announce(b, 3, 1003, 4, at(30), 4));
 
         assertThat(receiving.dropped).containsExactly(METADATA.id());
-        assertThat(earlier.end().getCode()).isEqualTo(Status.Code.ABORTED);
-        assertThat(announce(b, 4).end().getDescription()).isEqualTo("a leader of a later term is sending its snapshot");
+        assertThat(earlier.end().code()).isEqualTo(StatusCode.ABORTED);
+        assertThat(announce(b, 4).end().text()).isEqualTo("a leader of a later term is sending its snapshot");
     }
 
     @Test
     void theNodeHearsOfAStoredSnapshotEvenIfItsTransferIsReplaced() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         receiver.fill();
         announce(b, 1).send(chunk(0, (byte) 1)).send(end((byte) 1));
         receiver.awaitRefusals();
@@ -303,9 +304,9 @@ class SnapshotTransferTest {
     void aSenderShowsThatItIsAliveWhileItReadsWhatTheReceiverHolds() throws Exception {
         byte[] data = {1, 2, 3, 4};
         sending.put(METADATA, data);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         sendHalf(b, 1, METADATA);
-        GrpcTransport a = open(config(1, sending).chunkBytes(1), sender);
+        TcpTransport a = open(config(1, sending).chunkBytes(1), sender);
         a.setPeer(2, b.boundAddress());
 
         a.send(0, install(1, 2));
@@ -317,27 +318,27 @@ class SnapshotTransferTest {
 
     @Test
     void aSenderThatStaysSilentWhenItResumesMustBeginAgain() throws Exception {
-        GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
+        TcpTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
         sendHalf(b, 1, METADATA);
         RawPeer silent = announce(b, 4);
         assertHolds(silent, (byte) 1, (byte) 2);
 
-        assertThat(silent.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+        assertThat(silent.end().code()).isEqualTo(StatusCode.DEADLINE_EXCEEDED);
 
         assertHolds(announce(b, 4));
     }
 
     @Test
     void aReceiverDoesNotTimeOutWhileItSyncs() throws Exception {
-        GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
+        TcpTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
         CompletableFuture<Boolean> synced = new CompletableFuture<>();
         receiving.commitAllowed = synced;
         RawPeer peer = announce(b, 1).send(chunk(0, (byte) 1)).send(end((byte) 1));
         assertHolds(peer);
         try {
             // These outlast the timeout of the first transfer.
-            assertThat(announce(b, 3, 1003, at(30), 4).end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
-            assertThat(announce(b, 3, 1003, at(31), 4).end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+            assertThat(announce(b, 3, 1003, at(30), 4).end().code()).isEqualTo(StatusCode.DEADLINE_EXCEEDED);
+            assertThat(announce(b, 3, 1003, at(31), 4).end().code()).isEqualTo(StatusCode.DEADLINE_EXCEEDED);
         } finally {
             synced.complete(true);
         }
@@ -347,19 +348,20 @@ class SnapshotTransferTest {
 
     @Test
     void aGapInTheDataIsRefusedAndNothingIsKept() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         RawPeer peer = announce(b, 4);
         assertHolds(peer);
-        Status status = peer.send(chunk(0, (byte) 1)).send(chunk(2, (byte) 3)).end();
-        assertThat(status.getCode()).isEqualTo(Status.Code.DATA_LOSS);
-        assertThat(status.getDescription()).isEqualTo("SnapshotChunk.position: 2, but 1 bytes were received");
+        CallStatus status =
+                peer.send(chunk(0, (byte) 1)).send(chunk(2, (byte) 3)).end();
+        assertThat(status.code()).isEqualTo(StatusCode.DATA_LOSS);
+        assertThat(status.text()).isEqualTo("SnapshotChunk.position: 2, but 1 bytes were received");
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
         assertHolds(announce(b, 4));
     }
 
     @Test
     void aSenderThatDoesNotComeBackLeavesNothing() throws Exception {
-        GrpcTransport b = open(config(2, receiving).snapshotResumeTimeout(SHORT), receiver);
+        TcpTransport b = open(config(2, receiving).snapshotResumeTimeout(SHORT), receiver);
         sendHalf(b, 1, METADATA);
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
         assertHolds(announce(b, 4));
@@ -367,7 +369,7 @@ class SnapshotTransferTest {
 
     @Test
     void aNewerSnapshotTakesThePlaceOfItsSendersOlderOne() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         sendHalf(b, 1, METADATA);
         assertHolds(announce(b, 1, 1001, at(41), 4));
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
@@ -375,7 +377,7 @@ class SnapshotTransferTest {
 
     @Test
     void oneThatWaitsGivesWayToANewerOneOfAnotherSender() throws Exception {
-        GrpcTransport b = open(config(2, receiving).snapshotResumeTimeout(Duration.ofHours(1)), receiver);
+        TcpTransport b = open(config(2, receiving).snapshotResumeTimeout(Duration.ofHours(1)), receiver);
         sendHalf(b, 1, METADATA);
         // Until the break is seen, it does not wait; each of these also replaces the one before it.
         for (int i = 1; i < 200 && !receiving.dropped.contains(METADATA.id()); i++) {
@@ -386,7 +388,7 @@ class SnapshotTransferTest {
 
     @Test
     void oneThatWaitsMakesRoomForAnother() throws Exception {
-        GrpcTransport b =
+        TcpTransport b =
                 open(config(2, receiving).maxIncomingSnapshots(1).snapshotResumeTimeout(Duration.ofHours(1)), receiver);
         sendHalf(b, 1, METADATA);
         RawPeer other;
@@ -409,7 +411,7 @@ class SnapshotTransferTest {
 
     @Test
     void closingLeavesNothing() throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         sendHalf(b, 1, METADATA);
         b.close();
         assertThat(RecordingInbound.next(receiving.dropped)).isEqualTo(METADATA.id());
@@ -417,7 +419,7 @@ class SnapshotTransferTest {
 
     /** Stores a snapshot that the node cannot take yet, and returns a second connection for it. */
     private RawPeer resumeWhileTheNodeIsFull(byte[] data) throws Exception {
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         receiver.fill();
         RawPeer first = announce(b, data.length).send(chunk(0, data)).send(end(data));
         receiver.awaitRefusals();
@@ -447,17 +449,17 @@ class SnapshotTransferTest {
         receiver.makeRoom();
         assertThat(receiver.next()).isEqualTo(install(1, 2));
 
-        Status status = second.send(end(new byte[] {4, 3, 2, 1})).end();
-        assertThat(status.getCode()).isEqualTo(Status.Code.DATA_LOSS);
+        CallStatus status = second.send(end(new byte[] {4, 3, 2, 1})).end();
+        assertThat(status.code()).isEqualTo(StatusCode.DATA_LOSS);
     }
 
     @Test
     void aReceiverThatStaysAwayIsGivenUpAndReportedOnce() throws Exception {
         sending.put(METADATA, new byte[10]);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         String address = b.boundAddress();
         b.close();
-        GrpcTransport a = open(config(1, sending).snapshotResumeTimeout(SHORT), sender);
+        TcpTransport a = open(config(1, sending).snapshotResumeTimeout(SHORT), sender);
         a.setPeer(2, address);
         a.send(0, install(1, 2));
         assertThat(RecordingInbound.next(sender.snapshots)).isEqualTo(FAILED);
@@ -468,10 +470,10 @@ class SnapshotTransferTest {
     @Test
     void aRemovedPeersSnapshotIsReportedOnceWhileItWaitsToGoOn() throws Exception {
         sending.put(METADATA, new byte[10]);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         String address = b.boundAddress();
         b.close();
-        GrpcTransport a = open(config(1, sending), sender);
+        TcpTransport a = open(config(1, sending), sender);
         a.setPeer(2, address);
         a.send(0, install(1, 2));
         RecordingInbound.next(sender.unreachable);
@@ -489,8 +491,8 @@ class SnapshotTransferTest {
                 throw new IllegalStateException("thrown on purpose by a test");
             }
         };
-        GrpcTransport b = open(config(2, receiving), receiver);
-        GrpcTransport a = open(config(1, broken), sender);
+        TcpTransport b = open(config(2, receiving), receiver);
+        TcpTransport a = open(config(1, broken), sender);
         a.setPeer(2, b.boundAddress());
         a.send(0, install(1, 2));
         assertThat(RecordingInbound.next(sender.snapshots)).isEqualTo(FAILED);
@@ -520,7 +522,7 @@ class SnapshotTransferTest {
         };
         sending.put(METADATA, new byte[10]);
         List<StorageException> failures = new ArrayList<>();
-        GrpcTransport b = open(
+        TcpTransport b = open(
                 config(2, full).listener(new TransportListener() {
                     @Override
                     public void storageFailed(StorageException failure) {
@@ -528,7 +530,7 @@ class SnapshotTransferTest {
                     }
                 }),
                 receiver);
-        GrpcTransport a = open(config(1, sending), sender);
+        TcpTransport a = open(config(1, sending), sender);
         a.setPeer(2, b.boundAddress());
         a.send(0, install(1, 2));
         assertThat(RecordingInbound.next(sender.snapshots)).isEqualTo(FAILED);
@@ -539,10 +541,10 @@ class SnapshotTransferTest {
     @Test
     void onlySoManyLeaveAtOnceAndTheOthersWait() throws Exception {
         sending.put(METADATA, new byte[10]);
-        GrpcTransport b = open(config(2, receiving), receiver);
+        TcpTransport b = open(config(2, receiving), receiver);
         RecordingInbound third = new RecordingInbound();
-        GrpcTransport c = open(config(3, new MemorySnapshotStore()), third);
-        GrpcTransport a = open(config(1, sending).maxOutgoingSnapshots(1), sender);
+        TcpTransport c = open(config(3, new MemorySnapshotStore()), third);
+        TcpTransport a = open(config(1, sending).maxOutgoingSnapshots(1), sender);
         a.setPeer(2, b.boundAddress());
         a.setPeer(3, c.boundAddress());
         receiver.fill();
@@ -561,8 +563,8 @@ class SnapshotTransferTest {
     @Test
     void oneThatWaitsForItsTurnCanBeRemoved() throws Exception {
         sending.put(METADATA, new byte[10]);
-        GrpcTransport b = open(config(2, receiving), receiver);
-        GrpcTransport a = open(config(1, sending).maxOutgoingSnapshots(1), sender);
+        TcpTransport b = open(config(2, receiving), receiver);
+        TcpTransport a = open(config(1, sending).maxOutgoingSnapshots(1), sender);
         a.setPeer(2, b.boundAddress());
         a.setPeer(3, b.boundAddress());
         receiver.fill();
@@ -577,8 +579,8 @@ class SnapshotTransferTest {
     @Test
     void aLeaderElectedAnewDoesNotWaitForWhatItSentBefore() throws Exception {
         sending.put(METADATA, new byte[10]);
-        GrpcTransport b = open(config(2, receiving), receiver);
-        GrpcTransport a = open(config(1, sending), sender);
+        TcpTransport b = open(config(2, receiving), receiver);
+        TcpTransport a = open(config(1, sending), sender);
         a.setPeer(2, b.boundAddress());
         receiver.fill();
         a.send(0, install(1, 2));
@@ -595,8 +597,8 @@ class SnapshotTransferTest {
     @Test
     void aSenderKeepsToItsLimit() throws Exception {
         sending.put(METADATA, new byte[100]);
-        GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(SHORT), receiver);
-        GrpcTransport a = open(config(1, sending).chunkBytes(1).snapshotBytesPerSecond(1), sender);
+        TcpTransport b = open(config(2, receiving).snapshotStallTimeout(SHORT), receiver);
+        TcpTransport a = open(config(1, sending).chunkBytes(1).snapshotBytesPerSecond(1), sender);
         a.setPeer(2, b.boundAddress());
         a.send(0, install(1, 2));
         // A byte a second is not enough for this receiver.
@@ -606,7 +608,7 @@ class SnapshotTransferTest {
 
     @Test
     void aReceiverKeepsToItsLimit() throws Exception {
-        GrpcTransport b = open(
+        TcpTransport b = open(
                 config(2, receiving).chunkBytes(1).snapshotBytesPerSecond(1).snapshotStallTimeout(SHORT), receiver);
         byte[] data = {1, 2, 3};
         RawPeer peer = announce(b, 3)
@@ -614,7 +616,7 @@ class SnapshotTransferTest {
                 .send(chunk(1, (byte) 2))
                 .send(chunk(2, (byte) 3))
                 .send(end(data));
-        assertThat(peer.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+        assertThat(peer.end().code()).isEqualTo(StatusCode.DEADLINE_EXCEEDED);
         assertThat(receiving.data(METADATA.id())).isNull();
     }
 }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
+import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SingleGroupSendQueueTest {
-    private final GrpcSettings settings = new GrpcSettings();
+    private final TcpSettings settings = new TcpSettings();
 
     /** Queues messages of the given sizes, and returns the number of messages in each frame. */
     private List<Integer> framesOf(int... sizes) throws CodecException {
