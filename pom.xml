@@ -30,6 +30,7 @@
     <module>testing/coracle-contracts</module>
     <module>testing/coracle-sim</module>
     <module>engine/coracle-wal</module>
+    <module>engine/coracle-transport-tcp</module>
     <module>engine/coracle-transport-grpc</module>
     <module>engine/coracle-transport-http</module>
     <module>libraries/coracle-framework</module>
@@ -62,15 +63,14 @@
     <protobuf.version>4.36.2</protobuf.version>
     <!-- From 1.86 on, gRPC needs Netty 4.2, whereas Spring Boot 3 selects Netty 4.1. -->
     <grpc.version>1.85.1</grpc.version>
-    <!-- That of grpc-netty. No dependencyManagement holds it, so that this build resolves Netty as an application does. -->
-    <netty.version>4.2.17.Final</netty.version>
+    <!-- No dependencyManagement holds it, so that this build resolves Netty as an application does. -->
+    <netty.version>4.2.22.Final</netty.version>
     <!-- What the command line ships. The libraries have older versions, because they must also work with Spring Boot 3. -->
     <cli.grpc.version>1.86.0</cli.grpc.version>
-    <cli.netty.version>4.2.22.Final</cli.netty.version>
     <cli.micrometer.version>1.16.9</cli.micrometer.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
-    <!-- That of gRPC, which brings it at run time. Use only what Gson 2.10 has, as gRPC 1.60 brings that version. -->
+    <!-- Use only what Gson 2.10 has, because an application may get that version through gRPC 1.65. -->
     <gson.version>2.14.0</gson.version>
     <asm.version>9.11.1</asm.version>
     <jctools.version>4.0.7</jctools.version>
@@ -134,6 +134,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-wal</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-tcp</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-http</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId><version>${project.version}</version></dependency>
@@ -394,6 +395,26 @@
       <dependencies>
         <dependency><groupId>dev.coracle</groupId><artifactId>coracle-test-support</artifactId><version>${project.version}</version><scope>test</scope></dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <!-- The jars that an application gets with this module, for the tests of the manual. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>runtime-class-path</id>
+                <phase>package</phase>
+                <goals><goal>build-classpath</goal></goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <outputFile>${project.build.directory}/runtime-class-path</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- All tests but the long ones: `mvn -Pfull verify`. -->

@@ -11,7 +11,6 @@
   <description>The command-line program that ./coracle runs.</description>
   <properties>
     <grpc.version>${cli.grpc.version}</grpc.version>
-    <netty.version>${cli.netty.version}</netty.version>
     <micrometer.version>${cli.micrometer.version}</micrometer.version>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>
@@ -27,6 +26,7 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

@@ -9,21 +9,24 @@
   </parent>
   <artifactId>coracle-transport-grpc</artifactId>
   <name>Coracle transport over gRPC</name>
-  <description>The transport for messages, snapshots and requests between Coracle's nodes, and raftify's service, on one gRPC port.</description>
+  <description>Adds gRPC to Coracle's transport, for clusters in raftify's dialect and for raftify's clients.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <coracle.leaks>true</coracle.leaks>
     <coracle.test.groups.jdk/>
   </properties>
   <dependencies>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-tcp</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
-    <!--
-      Brings Netty. This module names no part of it itself: Maven takes the version that stands nearest to the application,
-      and the application's own must be nearer, for every part.
-    -->
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+      <exclusions><exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- The parts of Netty that gRPC needs, in the version of the transport. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty.version}</version></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId><version>${netty.version}</version><scope>runtime</scope></dependency>
     <!-- Guava's, named for the module path: see module-info. -->
     <dependency><groupId>com.google.guava</groupId><artifactId>failureaccess</artifactId><version>1.0.3</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

@@ -16,6 +16,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -17,17 +17,40 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-wal</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
-    <!-- Certificates that are read again when they change. The transport brings it anyway. -->
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-tcp</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>small</id>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>Applications must not get gRPC, Guava or Protocol Buffers through this module.</message>
+                  <excludes>
+                    <exclude>io.grpc</exclude>
+                    <exclude>com.google.guava</exclude>
+                    <exclude>com.google.protobuf</exclude>
+                  </excludes>
+                  <includes>
+                    <include>*:*:*:*:test</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -22,6 +22,7 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-transport-grpc</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

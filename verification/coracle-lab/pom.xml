@@ -13,7 +13,6 @@
   <properties>
     <!-- Torture tests the versions that the command line ships. -->
     <grpc.version>${cli.grpc.version}</grpc.version>
-    <netty.version>${cli.netty.version}</netty.version>
     <micrometer.version>${cli.micrometer.version}</micrometer.version>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <!-- Nothing here is API. -->

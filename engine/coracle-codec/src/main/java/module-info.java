@@ -14,5 +14,6 @@ module dev.coracle.codec {
             dev.coracle.testkit,
             dev.coracle.transport.grpc,
             dev.coracle.transport.http,
+            dev.coracle.transport.tcp,
             dev.coracle.wal;
 }

@@ -38,5 +38,6 @@ module dev.coracle.node {
             dev.coracle.examples,
             dev.coracle.server,
             dev.coracle.transport.grpc,
-            dev.coracle.transport.http;
+            dev.coracle.transport.http,
+            dev.coracle.transport.tcp;
 }

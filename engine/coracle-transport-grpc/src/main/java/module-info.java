@@ -1,19 +1,16 @@
-/**
- * A gRPC transport for Raft messages, snapshots and requests between Coracle nodes, which also serves the Rust library
- * raftify's service.
- */
+/** Adds gRPC to Coracle's transport, for clusters in the dialect of the Rust library raftify and for its clients. */
 @SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.transport.grpc {
-    requires transitive dev.coracle.node;
-    requires transitive dev.coracle.codec;
+    requires transitive dev.coracle.transport.tcp;
     requires transitive io.grpc;
     requires io.grpc.netty;
     // The jars of gRPC and Guava do not declare their module dependencies. The next two modules are required only for
     // them.
     requires com.google.common.util.concurrent.internal;
-    requires io.netty.codec.http2;
+    requires io.grpc.util;
     requires io.netty.buffer;
     requires io.netty.codec;
+    requires io.netty.codec.http2;
     requires io.netty.common;
     requires io.netty.handler;
     requires io.netty.transport;
@@ -21,33 +18,11 @@ module dev.coracle.transport.grpc {
     requires static transitive org.jspecify;
 
     exports dev.coracle.transport.grpc;
-    exports dev.coracle.transport.grpc.internal.bundles to
-            dev.coracle.testkit;
-    exports dev.coracle.transport.grpc.internal.dial to
-            dev.coracle.testkit;
-    exports dev.coracle.transport.grpc.internal.endpoint to
-            dev.coracle;
     exports dev.coracle.transport.grpc.internal.libraries to
             dev.coracle.etcd;
-    exports dev.coracle.transport.grpc.internal.optional to
-            dev.coracle;
     exports dev.coracle.transport.grpc.internal.unary to
             dev.coracle.etcd;
-    exports dev.coracle.transport.grpc.internal.wire to
-            dev.coracle.testkit;
-    exports dev.coracle.transport.grpc.internal.port to
-            dev.coracle.etcd;
-    exports dev.coracle.transport.grpc.internal.spi to
-            dev.coracle,
-            dev.coracle.testkit;
-    exports dev.coracle.transport.grpc.internal.support to
-            dev.coracle.etcd;
-    exports dev.coracle.transport.grpc.internal.tls to
-            dev.coracle,
-            dev.coracle.etcd;
 
-    uses dev.coracle.transport.grpc.internal.optional.GrpcSupport;
-
-    provides dev.coracle.transport.grpc.internal.optional.GrpcSupport with
+    provides dev.coracle.transport.tcp.internal.optional.GrpcSupport with
             dev.coracle.transport.grpc.internal.provider.GrpcProvider;
 }

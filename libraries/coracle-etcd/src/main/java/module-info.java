@@ -1,6 +1,7 @@
 /** Exposes a Coracle store through etcd's v3 API. */
 module dev.coracle.etcd {
     requires transitive dev.coracle.store;
+    requires transitive dev.coracle.transport.grpc;
     requires com.google.gson;
     requires io.grpc.netty;
     requires io.netty.buffer;

@@ -3,10 +3,9 @@
 module dev.coracle {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
-    requires transitive dev.coracle.transport.grpc;
+    requires transitive dev.coracle.transport.tcp;
     requires dev.coracle.wal;
     requires com.google.gson;
-    requires io.grpc.util;
     requires org.slf4j;
     requires static java.sql;
     requires static jdk.management;

@@ -15,7 +15,7 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;

@@ -17,7 +17,7 @@ import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

@@ -6,7 +6,7 @@ import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.internal.world.SystemClockSource;
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

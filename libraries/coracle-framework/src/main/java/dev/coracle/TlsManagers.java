@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.SystemClockSource;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

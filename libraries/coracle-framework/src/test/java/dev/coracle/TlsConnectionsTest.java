@@ -15,7 +15,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -73,7 +73,7 @@ class TlsConnectionsTest {
             }
         };
         appender.start();
-        Logger logger = (Logger) LoggerFactory.getLogger("dev.coracle.transport.grpc");
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.coracle.transport.tcp");
         Level before = logger.getLevel();
         logger.setLevel(Level.INFO);
         logger.addAppender(appender);

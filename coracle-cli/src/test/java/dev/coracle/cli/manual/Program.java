@@ -40,8 +40,17 @@ final class Program implements AutoCloseable {
 
     Run start(String argument) throws IOException {
         Jvm jvm = Jvm.small();
+        return start(jvm.options(), jvm.classPath(), argument);
+    }
+
+    /** Starts a process that has only the given libraries. */
+    Run startWith(String libraries, String argument) throws IOException {
+        return start(Jvm.small().classesFirst(libraries).options(), libraries, argument);
+    }
+
+    private Run start(List<String> options, String libraries, String argument) throws IOException {
         List<String> command =
-                ChildJvmCommandBuilder.command(jvm.options(), jvm.classPath() + File.pathSeparator + folder, mainClass);
+                ChildJvmCommandBuilder.command(options, libraries + File.pathSeparator + folder, mainClass);
         command.add(argument);
         Path output = folder.resolve(runs.size() + ".out");
         Process process = new ProcessBuilder(command)

@@ -3,6 +3,7 @@ package dev.coracle.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testsupport.Ports;
+import dev.coracle.testsupport.ResolvedJars;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -38,7 +39,7 @@ class ReadmeTest {
 
     @Test
     @Tag("slow")
-    void threeMembersCount(@TempDir Path folder) throws Exception {
+    void threeMembersCountWithOnlyTheDependenciesOfTheCore(@TempDir Path folder) throws Exception {
         // The README's ports may be taken. Each process gets a whole address in place of its last digit.
         List<String> addresses = Ports.addresses(3);
         String text = readme.text()
@@ -49,7 +50,7 @@ class ReadmeTest {
         }
         try (Program program = new Program(new Page(readme.name(), text), "Counter", folder)) {
             for (String address : addresses) {
-                program.start(address);
+                program.startWith(ResolvedJars.classPath("libraries/coracle-framework"), address);
             }
             for (String sum : List.of("sum 1", "sum 2", "sum 3")) {
                 program.await(sum, lines -> lines.contains(sum));

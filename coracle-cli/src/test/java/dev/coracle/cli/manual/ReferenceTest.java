@@ -309,7 +309,7 @@ class ReferenceTest {
             sessions                        | internal.state.ClientSessionTable                      | MAX_SESSIONS
             results that all sessions keep  | internal.state.ClientSessionTable                      | MAX_BYTES
             one result that a session keeps | internal.state.ClientSessionTable                      | MAX_RESULT_BYTES
-            open requests of clients        | transport.grpc.internal.local.TcpSettings   | DEFAULT_MAX_CALLS
+            open requests of clients        | transport.tcp.internal.local.TcpSettings   | DEFAULT_MAX_CALLS
             spare threads                   | internal.world.CallbackThreadPool                  | MAX_SPARE_THREADS
             an entity key                   | entities.internal.format.EntityStringValidator               | MAX_KEY_BYTES
             what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES

@@ -6,7 +6,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.TlsFiles;
 import dev.coracle.TlsManagers;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

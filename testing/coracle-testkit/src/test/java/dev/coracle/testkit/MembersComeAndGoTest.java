@@ -17,7 +17,7 @@ import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

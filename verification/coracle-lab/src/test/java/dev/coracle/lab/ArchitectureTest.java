@@ -224,6 +224,7 @@ class ArchitectureTest {
                 "metrics.Outsider.internal()");
         PackageOrder.ofNode(ROOT).rule().check(MAIN);
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
+        PackageOrder.ofGrpcTransport(ROOT).rule().check(MAIN);
         PackageOrder.ofStore(ROOT).rule().check(MAIN);
         PackageOrder.ofEtcd(ROOT).rule().check(MAIN);
         PackageOrder.ofTestkit(ROOT).rule().check(MAIN);
@@ -235,6 +236,7 @@ class ArchitectureTest {
                 PackageOrder.ofNode(ROOT),
                 PackageOrder.ofFramework(ROOT),
                 PackageOrder.ofTransport(ROOT),
+                PackageOrder.ofGrpcTransport(ROOT),
                 PackageOrder.ofStore(ROOT),
                 PackageOrder.ofEtcd(ROOT),
                 PackageOrder.ofTestkit(ROOT))) {

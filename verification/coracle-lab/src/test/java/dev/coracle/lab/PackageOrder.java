@@ -110,6 +110,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "access"),
                 List.of(
                         root + ".effects",
+                        root + ".commands.NodeDebugStateFetcher",
                         root + ".entities",
                         root + ".store",
                         root + ".junit",
@@ -127,10 +128,18 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         root + ".metrics.ReplicaGridJson"));
     }
 
-    static PackageOrder ofTransport(String root) {
+    static PackageOrder ofGrpcTransport(String root) {
         return new PackageOrder(
                 root + ".transport.grpc",
-                List.of("TcpClient", "RaftServiceClient"),
+                List.of("GrpcClient"),
+                List.of("libraries", "unary", "raftify", "provider"),
+                List.of(root + ".etcd"));
+    }
+
+    static PackageOrder ofTransport(String root) {
+        return new PackageOrder(
+                root + ".transport.tcp",
+                List.of(),
                 List.of(
                         "spi",
                         "support",
@@ -146,12 +155,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "snapshots",
                         "optional",
                         "server",
-                        "endpoint",
-                        "libraries",
-                        "unary",
-                        "raftify",
-                        "provider"),
-                List.of(root + ".internal", root + ".etcd", root + ".testkit", root + ".scenarios"));
+                        "endpoint"),
+                List.of(
+                        root + ".transport.grpc",
+                        root + ".internal",
+                        root + ".etcd",
+                        root + ".testkit",
+                        root + ".scenarios"));
     }
 
     static PackageOrder ofEtcd(String root) {

@@ -253,15 +253,25 @@ record Rules(String root) {
             new Module("node", ".node..", "core"),
             new Module("wal", ".wal..", "core", "codec", "node"),
             new Module("sim", ".sim..", "core", "codec", "node"),
-            new Module("transport-grpc", ".transport.grpc..", "core", "codec", "node"),
+            new Module("transport-tcp", ".transport.tcp..", "core", "codec", "node"),
+            new Module("transport-grpc", ".transport.grpc..", "core", "codec", "node", "transport-tcp"),
             new Module("transport-http", ".transport.http..", "core", "codec", "node"),
-            new Module("framework", "", "core", "codec", "node", "wal", "transport-grpc"),
+            new Module("framework", "", "core", "codec", "node", "wal", "transport-tcp"),
             new Module("store", ".store..", "core", "codec", "node", "framework"),
-            new Module("etcd", ".etcd..", "core", "codec", "node", "transport-grpc", "framework", "store"),
+            new Module(
+                    "etcd",
+                    ".etcd..",
+                    "core",
+                    "codec",
+                    "node",
+                    "transport-tcp",
+                    "transport-grpc",
+                    "framework",
+                    "store"),
             new Module("metrics", ".metrics..", "core", "codec", "node", "framework", "store"),
             new Module("rocksdb", ".rocksdb..", "core", "codec", "node", "framework"),
             new Module("entities", ".entities..", "core", "node", "framework", "rocksdb"),
-            new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-grpc", "framework"),
+            new Module("commands", ".commands..", "core", "codec", "node", "wal", "transport-tcp", "framework"),
             new Module(
                     "testkit",
                     ".testkit..",
@@ -270,7 +280,7 @@ record Rules(String root) {
                     "node",
                     "wal",
                     "sim",
-                    "transport-grpc",
+                    "transport-tcp",
                     "framework",
                     "store"),
             new Module(
@@ -281,7 +291,7 @@ record Rules(String root) {
                     "node",
                     "wal",
                     "sim",
-                    "transport-grpc",
+                    "transport-tcp",
                     "framework",
                     "store",
                     "testkit"),
@@ -318,7 +328,7 @@ record Rules(String root) {
                     "codec",
                     "node",
                     "wal",
-                    "transport-grpc",
+                    "transport-tcp",
                     "framework",
                     "rocksdb"));
 
@@ -359,7 +369,7 @@ record Rules(String root) {
                         root + ".transport..")
                 // It serves only real sockets.
                 .and()
-                .doNotHaveFullyQualifiedName(root + ".transport.grpc.internal.support.NetworkThreads")
+                .doNotHaveFullyQualifiedName(root + ".transport.tcp.internal.support.NetworkThreads")
                 .should(access(does.toList()));
     }
 

@@ -1,13 +1,15 @@
 package dev.coracle.transport.grpc;
 
-import dev.coracle.transport.grpc.internal.calls.RpcClient;
-import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.libraries.LibraryCompatibilityCheck;
-import dev.coracle.transport.grpc.internal.local.TcpSettings;
 import dev.coracle.transport.grpc.internal.provider.GrpcEndpoint;
-import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.unary.GrpcCredentials;
+import dev.coracle.transport.tcp.CallException;
+import dev.coracle.transport.tcp.TlsCredentials;
+import dev.coracle.transport.tcp.internal.calls.RpcClient;
+import dev.coracle.transport.tcp.internal.dial.Dialer;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
+import dev.coracle.transport.tcp.internal.support.ClassLoaderLeakGuard;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -14,9 +14,10 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
 import dev.coracle.transport.grpc.internal.unary.UnaryCallSender;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.CallException;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,6 +1,6 @@
 /**
- * Coracle's gRPC transport. Each node has one port, which carries Raft messages, snapshots and request-response calls
- * between nodes, and also serves raftify's {@code raft_service.RaftService}.
+ * A client for raftify's {@code raft_service.RaftService}, which Coracle's members also serve if the application has
+ * this module.
  *
  * <p>No code is generated. The gRPC method descriptors are written out in source, and use Coracle's codecs as
  * marshallers.

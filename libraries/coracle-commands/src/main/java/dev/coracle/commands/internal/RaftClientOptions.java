@@ -3,7 +3,7 @@ package dev.coracle.commands.internal;
 import dev.coracle.HostClient;
 import dev.coracle.RaftClient;
 import dev.coracle.commands.ClusterCommand;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package dev.coracle.commands.internal;
 
 import dev.coracle.TlsFiles;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.ConcurrentSkipListMap;

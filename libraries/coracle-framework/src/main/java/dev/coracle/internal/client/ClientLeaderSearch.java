@@ -6,7 +6,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

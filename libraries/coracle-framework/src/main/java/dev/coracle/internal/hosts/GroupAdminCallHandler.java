@@ -14,7 +14,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Reply;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
 /** Handles the calls that create, delete, repair, recover and restore groups. */

@@ -13,7 +13,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.text.Phrase;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
 /** Handles the calls with which clients read the cluster's catalogue of groups and back up a host's groups. */

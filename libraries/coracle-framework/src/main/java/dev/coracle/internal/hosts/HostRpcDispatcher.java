@@ -11,7 +11,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;

@@ -41,7 +41,7 @@ import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;

@@ -24,7 +24,7 @@ import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -14,7 +14,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.tcp.internal.spi.Handshake;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -12,7 +12,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

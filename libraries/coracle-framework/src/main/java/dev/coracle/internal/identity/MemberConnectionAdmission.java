@@ -20,12 +20,12 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.internal.spi.Admission;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
-import dev.coracle.transport.grpc.internal.spi.Connection;
-import dev.coracle.transport.grpc.internal.spi.Handshake;
-import dev.coracle.transport.grpc.internal.spi.RefusalCode;
-import dev.coracle.transport.grpc.internal.spi.Verdict;
+import dev.coracle.transport.tcp.internal.spi.Admission;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.Connection;
+import dev.coracle.transport.tcp.internal.spi.Handshake;
+import dev.coracle.transport.tcp.internal.spi.RefusalCode;
+import dev.coracle.transport.tcp.internal.spi.Verdict;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 

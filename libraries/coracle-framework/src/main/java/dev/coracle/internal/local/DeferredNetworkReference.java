@@ -5,7 +5,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.node.Transport;
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -32,9 +32,9 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
-import java.util.Map;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */

@@ -2,7 +2,7 @@ package dev.coracle.internal.process;
 
 import dev.coracle.StartException;
 import dev.coracle.codec.Dialect;
-import dev.coracle.transport.grpc.internal.optional.GrpcSupport;
+import dev.coracle.transport.tcp.internal.optional.GrpcSupport;
 
 /** Refuses to start a member in raftify's dialect if the application lacks the module for it. */
 final class DialectSupportGuard {

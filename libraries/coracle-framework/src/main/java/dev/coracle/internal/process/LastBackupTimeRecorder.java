@@ -16,7 +16,7 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -12,7 +12,7 @@ import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -12,9 +12,9 @@ import dev.coracle.internal.version.MemberVersionTracker;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
-import dev.coracle.transport.grpc.internal.spi.Handshake;
-import dev.coracle.transport.grpc.internal.spi.RefusalCode;
-import dev.coracle.transport.grpc.internal.spi.TransportListener;
+import dev.coracle.transport.tcp.internal.spi.Handshake;
+import dev.coracle.transport.tcp.internal.spi.RefusalCode;
+import dev.coracle.transport.tcp.internal.spi.TransportListener;
 
 /** Forwards the transport's connection events and refusals to the components that depend on them. */
 final class PeerConnectionObserver implements TransportListener {

@@ -16,8 +16,8 @@ import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
 
 /** Handles the calls that concern the process as a whole, and passes all other calls to the root group. */

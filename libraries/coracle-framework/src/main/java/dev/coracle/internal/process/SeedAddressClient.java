@@ -18,7 +18,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;

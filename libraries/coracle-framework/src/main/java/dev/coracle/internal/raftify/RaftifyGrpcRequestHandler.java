@@ -43,7 +43,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;

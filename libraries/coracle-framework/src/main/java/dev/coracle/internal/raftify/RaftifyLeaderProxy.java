@@ -36,7 +36,7 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

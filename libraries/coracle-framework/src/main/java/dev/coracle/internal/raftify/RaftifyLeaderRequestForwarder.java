@@ -3,7 +3,7 @@ package dev.coracle.internal.raftify;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -10,7 +10,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

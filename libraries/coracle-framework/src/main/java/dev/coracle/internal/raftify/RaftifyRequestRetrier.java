@@ -14,7 +14,7 @@ import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

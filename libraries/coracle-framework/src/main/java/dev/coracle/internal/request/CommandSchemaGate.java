@@ -26,7 +26,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;

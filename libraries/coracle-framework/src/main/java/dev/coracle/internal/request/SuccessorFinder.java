@@ -6,7 +6,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.NodeView;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.coracle.internal.route;
 
 import dev.coracle.internal.world.Caller;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.CallException;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -4,7 +4,7 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.world.Caller;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

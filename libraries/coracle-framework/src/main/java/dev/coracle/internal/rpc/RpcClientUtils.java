@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

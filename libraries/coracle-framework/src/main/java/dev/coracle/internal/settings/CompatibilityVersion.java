@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.extension.LeveledCodec;
-import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.tcp.internal.spi.Handshake;
 
 /**
  * A version, which describes either the formats that a member can read, or the formats that a command requires every

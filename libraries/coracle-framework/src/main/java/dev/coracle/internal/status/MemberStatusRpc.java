@@ -17,7 +17,7 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Vitals;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

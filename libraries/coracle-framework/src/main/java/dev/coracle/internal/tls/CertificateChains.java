@@ -1,6 +1,6 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;

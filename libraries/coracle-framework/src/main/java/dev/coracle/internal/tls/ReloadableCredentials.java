@@ -2,7 +2,7 @@ package dev.coracle.internal.tls;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Clock;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;

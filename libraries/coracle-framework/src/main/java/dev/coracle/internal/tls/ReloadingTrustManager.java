@@ -1,6 +1,6 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
+import dev.coracle.transport.tcp.internal.tls.RevocableTrust;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

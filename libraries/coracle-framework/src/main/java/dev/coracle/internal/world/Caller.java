@@ -1,6 +1,6 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,7 +15,7 @@ public interface Caller extends AutoCloseable {
      * Sends a request of the given kind to the member at the given address.
      *
      * @return a future that completes with the response, or fails with a
-     *     {@link dev.coracle.transport.grpc.CallException}
+     *     {@link dev.coracle.transport.tcp.CallException}
      * @throws IllegalArgumentException if the address is invalid
      */
     CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout);
@@ -26,7 +26,7 @@ public interface Caller extends AutoCloseable {
      *
      * @param clusterId the ID of the cluster, or 0 for any cluster
      * @return a future that completes with the response, or fails with a
-     *     {@link dev.coracle.transport.grpc.CallException}
+     *     {@link dev.coracle.transport.tcp.CallException}
      * @throws IllegalArgumentException if the address is invalid
      */
     default CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {

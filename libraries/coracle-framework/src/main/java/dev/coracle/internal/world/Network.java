@@ -2,7 +2,7 @@ package dev.coracle.internal.world;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.List;
 
 /**

@@ -2,12 +2,12 @@ package dev.coracle.internal.world;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.transport.grpc.TlsCredentials;
-import dev.coracle.transport.grpc.internal.endpoint.TcpClient;
-import dev.coracle.transport.grpc.internal.endpoint.TcpTransport;
-import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
-import dev.coracle.transport.grpc.internal.spi.RaftifyService;
+import dev.coracle.transport.tcp.TlsCredentials;
+import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
+import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
+import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.ClientSession;
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
@@ -156,7 +157,7 @@ class ApplicationCodeInvokerTest {
             assertThat(failure(session.propose(step)).certainty()).isEqualTo(NOT_DONE);
             try (Caller caller = World.real().networks().caller(null)) {
                 ProposeArgs args = new ProposeArgs(Bytes.of(Codec.utf8().encode(step)));
-                assertThat(caller.raftService(raft.raftAddress())
+                assertThat(((RaftServiceClient) caller.raftService(raft.raftAddress()))
                                 .propose(args, Cluster.PATIENCE)
                                 .join()
                                 .error())

@@ -18,7 +18,7 @@ import dev.coracle.internal.process.Hosts;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
-import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.tcp.internal.spi.Handshake;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

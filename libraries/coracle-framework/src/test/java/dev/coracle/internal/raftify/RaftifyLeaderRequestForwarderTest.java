@@ -2,7 +2,7 @@ package dev.coracle.internal.raftify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 

@@ -34,7 +34,7 @@ import dev.coracle.node.storage.MemoryLogStore;
 import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

@@ -12,7 +12,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Raft;
 import dev.coracle.TlsFiles;
 import dev.coracle.node.Clock;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -270,7 +270,7 @@ final class HarnessBugs {
             new Mutant(
                     "the unanswered commands of a bundle that was cut were not sent",
                     ONCE,
-                    "transport/grpc/internal/bundles/OutgoingRequest.java",
+                    "transport/tcp/internal/bundles/OutgoingRequest.java",
                     "return state != WITHDRAWN;",
                     "return state != WITHDRAWN && position == 0;"),
             new Mutant(
@@ -378,7 +378,7 @@ final class HarnessBugs {
             new Mutant(
                     "a connection stays where a stale name has led it",
                     SERVES,
-                    "transport/grpc/internal/dial/DnsChangeDetector.java",
+                    "transport/tcp/internal/dial/DnsChangeDetector.java",
                     "onMoved.accept(connection.address);",
                     ""),
             new Mutant(

@@ -24,7 +24,7 @@ final class HarnessHunt {
                             "codec",
                             "node",
                             "wal",
-                            "transport-grpc",
+                            "transport-tcp",
                             "framework",
                             "sim",
                             "store",

@@ -182,8 +182,8 @@ public class MutatingClassLoader extends URLClassLoader {
         if (slash < 0 || file.startsWith("internal/")) {
             return "coracle-framework";
         }
-        if (file.startsWith("transport/grpc/")) {
-            return "coracle-transport-grpc";
+        if (file.startsWith("transport/tcp/")) {
+            return "coracle-transport-tcp";
         }
         String folder = file.substring(0, slash);
         return "coracle-" + (folder.equals("raft") ? "core" : folder);

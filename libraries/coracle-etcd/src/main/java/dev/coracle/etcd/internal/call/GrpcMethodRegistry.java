@@ -2,7 +2,6 @@ package dev.coracle.etcd.internal.call;
 
 import dev.coracle.etcd.internal.wire.EtcdResponse;
 import dev.coracle.etcd.internal.wire.RequestParser;
-import dev.coracle.transport.grpc.internal.support.GrpcBufferThresholds;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
@@ -237,7 +236,7 @@ public final class GrpcMethodRegistry extends HandlerRegistry {
         if (!unary && longQueues.tryAcquire()) {
             call.whenEnded(longQueues::release);
         } else {
-            GrpcBufferThresholds.set(grpc, SHORT_QUEUE_BYTES);
+            grpc.setOnReadyThreshold(SHORT_QUEUE_BYTES);
         }
         if (stopped) {
             call.close(EtcdErrors.STOPPED);

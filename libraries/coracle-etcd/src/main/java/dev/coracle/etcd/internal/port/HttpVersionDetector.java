@@ -1,7 +1,7 @@
 package dev.coracle.etcd.internal.port;
 
 import dev.coracle.etcd.internal.http.JsonApiGateway;
-import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
+import dev.coracle.transport.tcp.internal.tls.TlsConnectionMonitor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelHandler;

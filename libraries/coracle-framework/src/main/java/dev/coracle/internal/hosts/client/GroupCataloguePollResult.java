@@ -9,7 +9,7 @@ import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

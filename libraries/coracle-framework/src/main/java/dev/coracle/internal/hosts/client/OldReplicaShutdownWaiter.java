@@ -8,7 +8,7 @@ import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

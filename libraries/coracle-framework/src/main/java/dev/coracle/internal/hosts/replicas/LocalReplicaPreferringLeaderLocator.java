@@ -30,7 +30,7 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -10,8 +10,8 @@ import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
-import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.function.BooleanSupplier;
 
 /**

@@ -17,7 +17,7 @@ import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
-import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -15,7 +15,7 @@ import dev.coracle.testkit.internal.base.Coroutine;
 import dev.coracle.testkit.internal.base.EventQueue;
 import dev.coracle.testkit.internal.base.SimulatedBugError;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.transport.grpc.TlsCredentials;
+import dev.coracle.transport.tcp.TlsCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -2,7 +2,7 @@ package dev.coracle.testkit.internal.world;
 
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.world.SimulatedNetworkLinks.Port;
-import dev.coracle.transport.grpc.internal.dial.DnsChangeDetector;
+import dev.coracle.transport.tcp.internal.dial.DnsChangeDetector;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

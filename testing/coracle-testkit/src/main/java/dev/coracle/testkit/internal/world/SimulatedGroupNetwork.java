@@ -5,7 +5,7 @@ import dev.coracle.internal.world.Network;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

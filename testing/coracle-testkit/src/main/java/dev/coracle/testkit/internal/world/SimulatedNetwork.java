@@ -6,7 +6,7 @@ import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
 import dev.coracle.raft.Message;
 import dev.coracle.testkit.internal.base.EventQueue;
-import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.libraries;
 
 import dev.coracle.node.transport.DaemonThreadFactory;
-import dev.coracle.transport.grpc.internal.support.LinkageErrors;
+import dev.coracle.transport.tcp.internal.support.LinkageErrors;
 import io.grpc.LoadBalancerProvider;
 import io.grpc.LoadBalancerRegistry;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -38,6 +38,10 @@ public final class LibraryCompatibilityCheck {
             return;
         }
         LinkageErrors.explainWith(cause -> LibraryVersions.find().explain(cause));
+        if (LibraryVersions.find().isTooOld()) {
+            throw LinkageErrors.explain(
+                    new IllegalStateException("Coracle needs gRPC " + LibraryVersions.MIN_GRPC + " or later"));
+        }
         Throwable failure = check(serving);
         // Throw if the test call failed with a LinkageError. If the libraries' versions do not match, throw for any
         // failure, because a LinkageError on the server reaches the client as an ordinary failure. Ignore all other

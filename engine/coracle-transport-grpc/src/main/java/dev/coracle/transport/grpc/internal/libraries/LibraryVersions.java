@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.libraries;
 
-import dev.coracle.transport.grpc.internal.support.ArtifactVersions;
+import dev.coracle.transport.tcp.internal.support.ArtifactVersions;
 import java.lang.module.ModuleDescriptor;
 import java.lang.reflect.Field;
 import java.util.Comparator;
@@ -20,12 +20,12 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
     /** The gRPC and Netty versions that Coracle's POM declares. */
     static final String GRPC = "1.85.1";
 
-    static final String NETTY = "4.2.17.Final";
+    static final String NETTY = "4.2.22.Final";
 
-    /** The versions that the command line ships. */
+    static final String MIN_GRPC = "1.65.1";
+
+    /** The version that the command line ships. */
     private static final String CLI_GRPC = "1.86.0";
-
-    private static final String CLI_NETTY = "4.2.22.Final";
 
     static LibraryVersions find() {
         Map<String, String> grpc = ArtifactVersions.of(Map.of(
@@ -48,9 +48,18 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
         }
     }
 
+    /** Checks whether gRPC is known to be older than Coracle supports. Such versions corrupt calls with a current Netty. */
+    boolean isTooOld() {
+        return grpc.values().stream()
+                .filter(version -> version.matches("\\d+(\\.\\d+)+"))
+                .anyMatch(version ->
+                        ModuleDescriptor.Version.parse(version).compareTo(ModuleDescriptor.Version.parse(MIN_GRPC))
+                                < 0);
+    }
+
     /** Checks whether both libraries are known to have the versions that Coracle depends on. */
     boolean areOurs() {
-        return are(GRPC, NETTY) || are(CLI_GRPC, CLI_NETTY);
+        return are(GRPC, NETTY) || are(CLI_GRPC, NETTY);
     }
 
     private boolean are(String grpcVersion, String nettyVersion) {

@@ -1,17 +1,17 @@
 package dev.coracle.transport.grpc.internal.provider;
 
-import dev.coracle.transport.grpc.TlsCredentials;
-import dev.coracle.transport.grpc.internal.calls.RpcClient;
-import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.libraries.LibraryCompatibilityCheck;
-import dev.coracle.transport.grpc.internal.optional.GrpcSupport;
-import dev.coracle.transport.grpc.internal.port.GrpcAcceptor;
 import dev.coracle.transport.grpc.internal.raftify.RaftService;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.unary.GrpcCredentials;
 import dev.coracle.transport.grpc.internal.unary.UnaryMethods;
 import dev.coracle.transport.grpc.internal.unary.UnaryServer;
+import dev.coracle.transport.tcp.TlsCredentials;
+import dev.coracle.transport.tcp.internal.calls.RpcClient;
+import dev.coracle.transport.tcp.internal.dial.Dialer;
+import dev.coracle.transport.tcp.internal.optional.GrpcSupport;
+import dev.coracle.transport.tcp.internal.port.GrpcAcceptor;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

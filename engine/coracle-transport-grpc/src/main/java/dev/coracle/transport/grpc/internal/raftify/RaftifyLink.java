@@ -1,14 +1,14 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
-import dev.coracle.transport.grpc.internal.local.TcpSettings;
-import dev.coracle.transport.grpc.internal.streams.PeerLink;
-import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
-import dev.coracle.transport.grpc.internal.streams.SingleGroupSendQueue;
-import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.unary.GrpcChannels;
 import dev.coracle.transport.grpc.internal.unary.GrpcStatuses;
-import dev.coracle.transport.grpc.internal.wire.CallFailures;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
+import dev.coracle.transport.tcp.internal.streams.PeerLink;
+import dev.coracle.transport.tcp.internal.streams.SendQueue.Queued;
+import dev.coracle.transport.tcp.internal.streams.SingleGroupSendQueue;
+import dev.coracle.transport.tcp.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.tcp.internal.wire.CallFailures;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;

@@ -4,7 +4,7 @@ import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;

@@ -2,12 +2,12 @@ package dev.coracle.transport.grpc.internal.unary;
 
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.TerminationWaiter;
-import dev.coracle.transport.grpc.internal.calls.RpcClient;
-import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.tls.LenientHostNameVerifier;
-import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
-import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
+import dev.coracle.transport.tcp.internal.calls.RpcClient;
+import dev.coracle.transport.tcp.internal.dial.Dialer;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
+import dev.coracle.transport.tcp.internal.tls.LenientHostNameVerifier;
+import dev.coracle.transport.tcp.internal.tls.RevocableTrust;
+import dev.coracle.transport.tcp.internal.tls.TlsConnectionMonitor;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;

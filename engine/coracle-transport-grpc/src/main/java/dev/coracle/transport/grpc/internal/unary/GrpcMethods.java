@@ -2,8 +2,8 @@ package dev.coracle.transport.grpc.internal.unary;
 
 import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.raft.Check;
-import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.wire.CallRequest;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;

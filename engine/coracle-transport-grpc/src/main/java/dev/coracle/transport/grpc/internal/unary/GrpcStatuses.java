@@ -1,8 +1,8 @@
 package dev.coracle.transport.grpc.internal.unary;
 
-import dev.coracle.transport.grpc.internal.wire.CallFailures;
-import dev.coracle.transport.grpc.internal.wire.CallStatus;
-import dev.coracle.transport.grpc.internal.wire.StatusCode;
+import dev.coracle.transport.tcp.internal.wire.CallFailures;
+import dev.coracle.transport.tcp.internal.wire.CallStatus;
+import dev.coracle.transport.tcp.internal.wire.StatusCode;
 import io.grpc.Status;
 import java.util.Objects;
 

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.unary;
 
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

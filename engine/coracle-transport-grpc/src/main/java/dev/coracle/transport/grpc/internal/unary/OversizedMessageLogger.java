@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.unary;
 
-import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.tcp.internal.support.TransportLogging;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;

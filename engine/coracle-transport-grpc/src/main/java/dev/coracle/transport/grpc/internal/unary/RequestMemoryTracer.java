@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.unary;
 
-import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.tcp.internal.port.RequestMemoryLimiter;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;

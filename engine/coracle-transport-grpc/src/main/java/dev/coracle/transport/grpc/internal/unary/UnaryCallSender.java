@@ -1,14 +1,14 @@
 package dev.coracle.transport.grpc.internal.unary;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.calls.RpcClient;
-import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
-import dev.coracle.transport.grpc.internal.support.LinkageErrors;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.wire.CallFailures;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import dev.coracle.transport.grpc.internal.wire.StatusCode;
+import dev.coracle.transport.tcp.CallException;
+import dev.coracle.transport.tcp.internal.calls.RpcClient;
+import dev.coracle.transport.tcp.internal.support.ClassLoaderLeakGuard;
+import dev.coracle.transport.tcp.internal.support.LinkageErrors;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
+import dev.coracle.transport.tcp.internal.wire.CallFailures;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.wire.StatusCode;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;

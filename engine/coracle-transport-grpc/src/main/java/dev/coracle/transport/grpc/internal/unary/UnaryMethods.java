@@ -1,12 +1,12 @@
 package dev.coracle.transport.grpc.internal.unary;
 
-import dev.coracle.transport.grpc.internal.calls.IncomingRequest;
-import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
-import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
-import dev.coracle.transport.grpc.internal.spi.Connection;
-import dev.coracle.transport.grpc.internal.wire.CallStatus;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import dev.coracle.transport.grpc.internal.wire.StatusCode;
+import dev.coracle.transport.tcp.internal.calls.IncomingRequest;
+import dev.coracle.transport.tcp.internal.calls.RequestDispatcher;
+import dev.coracle.transport.tcp.internal.port.AcceptedConnection;
+import dev.coracle.transport.tcp.internal.spi.Connection;
+import dev.coracle.transport.tcp.internal.wire.CallStatus;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.wire.StatusCode;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;

@@ -2,7 +2,7 @@ package dev.coracle.transport.grpc.internal.libraries;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
+import dev.coracle.transport.tcp.internal.support.ClassLoaderLeakGuard;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code .ci/embedding} runs real mixtures of versions. */
@@ -21,7 +22,7 @@ class LibraryCompatibilityCheckTest {
     void theVersionsInTheCodeAreThoseOfTheBuild() {
         LibraryVersions found = LibraryVersions.find();
         assertThat(found.grpc().values()).hasSize(4).containsOnly(LibraryVersions.GRPC);
-        assertThat(found.netty().values()).hasSize(6).containsOnly(LibraryVersions.NETTY);
+        assertThat(found.netty().values()).hasSize(7).containsOnly(LibraryVersions.NETTY);
         assertThat(found.areOurs()).isTrue();
     }
 
@@ -68,5 +69,12 @@ class LibraryCompatibilityCheckTest {
         ClassLoaderLeakGuard.run(local::get);
         assertThat(local.get()).isEqualTo("the application's");
         local.remove();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1.60.1, true", "1.65.0, true", "1.65.1, false", "1.100.0, false", "unknown, false"})
+    void recognizesVersionsOfGrpcThatAreTooOld(String version, boolean tooOld) {
+        assertThat(new LibraryVersions(Map.of("grpc-core", version), Map.of()).isTooOld())
+                .isEqualTo(tooOld);
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc.internal.unary;
 
 import dev.coracle.contracts.RecordingInbound;
-import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.tcp.internal.dial.Dialer;
+import dev.coracle.transport.tcp.internal.support.NetworkThreads;
+import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.InsecureChannelCredentials;

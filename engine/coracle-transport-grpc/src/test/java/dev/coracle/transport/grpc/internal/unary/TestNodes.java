@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.unary;
 
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.transport.grpc.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import java.time.Duration;
 
 /** The settings of the transports in this module's tests. */

@@ -1,5 +1,0 @@
-/** Incoming connections: protocol detection, and the limits on connections and on memory for replies. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.port;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The assembly of all services on one listening port. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.server;
-
-import org.jspecify.annotations.NullMarked;

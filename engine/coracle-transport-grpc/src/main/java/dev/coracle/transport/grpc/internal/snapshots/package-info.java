@@ -1,5 +1,0 @@
-/** Snapshot transfers in both directions: chunked, throttled and resumable. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.snapshots;
-
-import org.jspecify.annotations.NullMarked;

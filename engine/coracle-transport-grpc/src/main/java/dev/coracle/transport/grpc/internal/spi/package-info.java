@@ -1,5 +1,0 @@
-/** The interfaces through which a member admits peers and serves their requests, and the values that they exchange. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.spi;
-
-import org.jspecify.annotations.NullMarked;

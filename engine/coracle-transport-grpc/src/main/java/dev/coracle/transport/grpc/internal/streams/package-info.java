@@ -1,5 +1,0 @@
-/** The streams of Raft messages to and from peers, with queueing and reconnection. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.streams;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The supervision of TLS connections, and the explanation of their failures. */
-@NullMarked
-package dev.coracle.transport.grpc.internal.tls;
-
-import org.jspecify.annotations.NullMarked;
