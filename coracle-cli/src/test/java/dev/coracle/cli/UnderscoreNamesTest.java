@@ -74,7 +74,7 @@ class UnderscoreNamesTest {
             }
         }
         Path file = Path.of("cluster.pem");
-        TlsFileGenerator.create(file);
+        TlsFileGenerator.create(file, List.of());
         TlsFiles shared = TlsFiles.shared(file);
         try (Store member = start(shared);
                 Store client = connect(shared, member.member().orElseThrow().raftAddress())) {

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.ClientSession;
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
@@ -39,6 +38,7 @@ import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
+import dev.coracle.transport.grpc.RaftServiceClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
