@@ -403,12 +403,13 @@
             <artifactId>maven-dependency-plugin</artifactId>
             <executions>
               <execution>
-                <id>runtime-class-path</id>
+                <id>runtime-dependencies</id>
                 <phase>package</phase>
-                <goals><goal>build-classpath</goal></goals>
+                <goals><goal>list</goal></goals>
                 <configuration>
                   <includeScope>runtime</includeScope>
-                  <outputFile>${project.build.directory}/runtime-class-path</outputFile>
+                  <outputAbsoluteArtifactFilename>true</outputAbsoluteArtifactFilename>
+                  <outputFile>${project.build.directory}/runtime-dependencies</outputFile>
                 </configuration>
               </execution>
             </executions>

@@ -11,30 +11,35 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The jars that an application gets with one of Coracle's modules, as Maven has recorded them in its phase {@code package}. */
 public final class ResolvedJars {
+    private static final Pattern JAR = Pattern.compile(":(?:compile|runtime):(.+?\\.jar)");
+
     private ResolvedJars() {}
 
     /**
-     * Returns a module's own jar and those of its runtime dependencies. Skips the calling test if the module has not been packaged.
+     * Returns a module's own jar and those of its required runtime dependencies. Skips the calling test if the module has not been packaged.
      *
      * @param folder the module's folder, such as {@code libraries/coracle-store}
      */
     public static List<Path> of(String folder) throws IOException {
         Path target = Path.of(System.getProperty("coracle.root"), folder, "target");
-        Path recorded = target.resolve("runtime-class-path");
+        Path recorded = target.resolve("runtime-dependencies");
         assumeTrue(Files.exists(recorded), folder + " has not been packaged; run mvn verify");
         try (Stream<Path> files = Files.list(target)) {
             Path own = files.filter(file -> file.toString().matches(".*(?<!-tests|-sources|-javadoc)\\.jar"))
                     .max(Comparator.comparingLong(file -> file.toFile().lastModified()))
                     .orElseThrow();
-            return Stream.concat(
-                            Stream.of(own),
-                            Stream.of(Files.readString(recorded).strip().split(File.pathSeparator, -1))
-                                    .map(Path::of))
-                    .toList();
+            Stream<Path> required = Files.readAllLines(recorded).stream()
+                    .filter(line -> !line.contains("(optional)"))
+                    .map(JAR::matcher)
+                    .filter(Matcher::find)
+                    .map(jar -> Path.of(jar.group(1)));
+            return Stream.concat(Stream.of(own), required).toList();
         }
     }
 

@@ -61,6 +61,7 @@ public final class NetworkThreads {
 
     private NetworkThreads(int ioThreads, int callThreads) {
 
+        LinkageErrors.warnIfNettyIsMixed();
         handlers = DaemonThreadFactory.pool("coracle-call", callThreads);
         replies = DaemonThreadFactory.pool("coracle-call-answer", callThreads);
         pools = List.of(handlers, replies, control);
