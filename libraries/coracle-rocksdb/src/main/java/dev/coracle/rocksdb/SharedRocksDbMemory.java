@@ -21,12 +21,6 @@ import org.rocksdb.WriteBufferManager;
  */
 final class SharedRocksDbMemory {
     /**
-     * The size of the blocks in which a write buffer (memtable) allocates memory. With RocksDB's default, a buffer with
-     * one small row would take a whole MiB.
-     */
-    static final long BLOCK_BYTES = 32 << 10;
-
-    /**
      * The open databases, each mapped to the time at which its write buffer was last empty or flushed. Time is counted
      * in calls of {@link #balance}, which prefers to flush older buffers.
      */

@@ -100,7 +100,7 @@ final class StateMachineDatabase {
                 .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.HIGH)
                 .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.LOW);
         SharedRocksDbMemory memory = SharedRocksDbMemory.acquire();
-        StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory);
+        StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory, families.size() + 1);
         StateMachineDatabase opened = null;
         try (Stream<Path> files = Files.list(directory)) {
             configure.accept(
@@ -169,7 +169,7 @@ final class StateMachineDatabase {
         // Add one block to cover that part.
         return sum(family -> db.getLongProperty(family, "rocksdb.num-entries-active-mem-table") == 0
                 ? 0
-                : db.getLongProperty(family, "rocksdb.cur-size-active-mem-table") + SharedRocksDbMemory.BLOCK_BYTES);
+                : db.getLongProperty(family, "rocksdb.cur-size-active-mem-table") + options.arenaBlockSize());
     }
 
     /** Returns the sum of a numeric property over all families. Thread-safe. */

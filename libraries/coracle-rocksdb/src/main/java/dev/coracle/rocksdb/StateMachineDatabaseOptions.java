@@ -33,12 +33,20 @@ final class StateMachineDatabaseOptions extends Options {
 
     private static final long MIB = 1 << 20;
 
+    /**
+     * The size of the blocks in which a write buffer (memtable) allocates memory. With RocksDB's default, a buffer with
+     * one small row would take a whole MiB. Each column family has a buffer, so the families divide this size, down to
+     * RocksDB's minimum of 4 KiB.
+     */
+    private static final long BLOCK_BYTES = 32 << 10;
+
     private final BlockBasedTableConfig tables;
     private @Nullable AbstractComparator comparator;
     private boolean reversed;
     private boolean merges;
 
-    private StateMachineDatabaseOptions(DBOptions database, ColumnFamilyOptions family, SharedRocksDbMemory memory) {
+    private StateMachineDatabaseOptions(
+            DBOptions database, ColumnFamilyOptions family, SharedRocksDbMemory memory, int families) {
         super(database, family);
         // Partition and cache the indexes and filters, so that memory use does not grow with the state.
         tables = new BlockBasedTableConfig()
@@ -51,7 +59,7 @@ final class StateMachineDatabaseOptions extends Options {
                 // Keep the write buffer small, because the thread that applies commands must wait for the buffer to be
                 // flushed at each checkpoint.
                 .setWriteBufferSize(16 * MIB)
-                .setArenaBlockSize(SharedRocksDbMemory.BLOCK_BYTES)
+                .setArenaBlockSize(Math.max(BLOCK_BYTES / families, 4 << 10))
                 .setWriteBufferManager(memory.buffers)
                 // Limit the open files and skip the statistics update, so that opening the database does not read every
                 // SST file.
@@ -70,14 +78,14 @@ final class StateMachineDatabaseOptions extends Options {
                 .setStatsDumpPeriodSec(0);
     }
 
-    static StateMachineDatabaseOptions defaults(SharedRocksDbMemory memory) {
+    static StateMachineDatabaseOptions defaults(SharedRocksDbMemory memory, int families) {
         Properties withoutSetter = new Properties();
         // Make iterators use total key order by default. Otherwise, if the application sets a prefix extractor, an
         // iterator would skip keys with other prefixes once those keys have been flushed.
         withoutSetter.setProperty("prefix_seek_opt_in_only", "true");
         try (DBOptions database = DBOptions.getDBOptionsFromProps(withoutSetter);
                 ColumnFamilyOptions family = new ColumnFamilyOptions()) {
-            return new StateMachineDatabaseOptions(database, family, memory);
+            return new StateMachineDatabaseOptions(database, family, memory, families);
         }
     }
 

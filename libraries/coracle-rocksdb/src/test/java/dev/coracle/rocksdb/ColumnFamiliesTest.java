@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -152,6 +153,19 @@ class ColumnFamiliesTest {
         assertThatThrownBy(() -> table.inTransaction(transaction -> transaction.delete("x", bytes("k"))))
                 .isInstanceOf(DiskStateMachine.StorageFailedException.class)
                 .hasMessageContaining("cannot create the column family x");
+    }
+
+    @Test
+    void familiesWithFewRowsTakeLittleOfTheBudget() throws Exception {
+        String[] families = IntStream.range(0, 24).mapToObj(i -> "family" + i).toArray(String[]::new);
+        Table table = open("state", families);
+        long before = RocksDbResources.cacheBytes();
+        for (int row = 0; row < 3 * families.length; row++) {
+            table.put(families[row % families.length], bytes("row" + row), new byte[1000]);
+        }
+
+        // The buffers reserve the cache in steps of 256 KiB.
+        assertThat(RocksDbResources.cacheBytes() - before).isLessThan(512 << 10);
     }
 
     @Test

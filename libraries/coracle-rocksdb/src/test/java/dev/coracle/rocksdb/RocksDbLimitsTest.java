@@ -147,7 +147,7 @@ class RocksDbLimitsTest {
     void optionsThatCannotBeMadeSafeAreNamed() throws Exception {
         RocksDbLibraryLoader.load();
         SharedRocksDbMemory memory = SharedRocksDbMemory.acquire();
-        try (StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory);
+        try (StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory, 1);
                 var filter = new RemoveEmptyValueCompactionFilter()) {
             assertThat(options.hazards()).isEmpty();
             usePlainTables(options.setCompactionFilter(filter).setCompactionStyle(CompactionStyle.FIFO));
