@@ -29,7 +29,6 @@ class ChangeFeedRecipeTest {
             static final Codec<Journal.Request> REQUESTS = Codec.records(Journal.Request.class);
             static final Codec<Journal.Page> PAGES = Codec.records(Journal.Page.class);
             static final Executor READERS = task -> new Thread(task).start();
-            static final Duration HOUR = Duration.ofHours(1);
 
             public static void run(Path folder) throws Exception {
                 try (var first = member(folder.resolve("first")).start();
@@ -39,7 +38,7 @@ class ChangeFeedRecipeTest {
                     first.snapshot().get();
                     try (var second = member(folder.resolve("second")).join(first.raftAddress()).start()) {
                         Journal.Page page = second.readAsync(Consistency.LINEARIZABLE,
-                                journal -> journal.queryAsync(new Journal.Pull(trimmed), HOUR), Await.TIMEOUT).get();
+                                journal -> journal.queryAsync(new Journal.Pull(trimmed), Await.TIMEOUT), Await.TIMEOUT).get();
                         assertThat(page.changes()).hasSize(51);
                         Verification verified = first.verify(Await.TIMEOUT).get();
                         assertThat(verified.digests()).hasSize(2);
@@ -72,9 +71,8 @@ class ChangeFeedRecipeTest {
                 assertThatThrownBy(pull(client, trimmed - 1)::get).hasMessageContaining("trimmed through " + trimmed);
                 all.addAll(pull(client, trimmed).get());
 
-                var waiting = pull(client, all.get(149).index());
+                assertThat(pull(client, all.get(149).index()).get()).isEmpty();
                 client.propose(new Journal.Put("key", "150")).get();
-                waiting.get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 all.addAll(pull(client, all.get(149).index()).get());
                 assertThat(all).hasSize(151);
                 for (int i = 0; i < all.size(); i++) {
@@ -84,7 +82,7 @@ class ChangeFeedRecipeTest {
             }
 
             static CompletableFuture<List<Journal.Change>> pull(RaftClient<Journal.Request, Journal.Page> client, long after) {
-                return client.poll(new Journal.Pull(after), HOUR).thenApply(Journal.Page::changes);
+                return client.poll(new Journal.Pull(after), Await.TIMEOUT).thenApply(Journal.Page::changes);
             }
         }
         ```

@@ -9,9 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Tracks the open views of a database, limits their number, and reports those that seem forgotten. Thread-safe.
- */
+/** Tracks the open views of a database, limits their number, and reports those that seem forgotten. Thread-safe. */
 final class OpenViews {
     static final int MAX_VIEWS = 10_000;
 

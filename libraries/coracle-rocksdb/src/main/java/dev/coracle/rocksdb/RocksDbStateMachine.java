@@ -96,11 +96,6 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
-    /** Serializes a column family other than the default. The iterator is positioned at its first row. */
-    private interface FamilyWriter {
-        void write(String family, RocksIterator rows, DataOutputStream out) throws IOException;
-    }
-
     /** Creates a state machine whose database is not open yet. The Raft member opens the database when it starts. */
     protected RocksDbStateMachine() {
         // Load RocksDB's native library now rather than in open(). Loading can take seconds, and the member would
@@ -138,7 +133,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * each time before the database is opened. Using any other name causes an {@link IllegalArgumentException}.
      *
      * <p>A database that has an undeclared family does not open. A family is created at its first write, so the
-     * application can roll back to a version without the family until then.
+     * application can roll back to a version without the family until then. Each family takes about 70 KiB outside the
+     * memory budget.
      */
     protected List<String> columnFamilies() {
         return List.of();
@@ -352,7 +348,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     /**
      * Returns the underlying RocksDB database, for reads that the other methods do not offer. Use it only within the
      * current command or query, and close all iterators before returning. Using the database or an iterator after the
-     * state machine has closed crashes the JVM.
+     * state machine has closed crashes the JVM, and so does closing the database or its default family's handle.
      *
      * <p>Do not write to the database directly. Such writes are not validated, and an invalid one makes the next write
      * fail, which stops the member.
@@ -369,12 +365,12 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * @param writer serializes the captured keys and values; it is called later, when the state is written to a stream
      */
     protected final PinnedState pin(RowWriter writer) {
-        return pin(writer, (family, rows, out) -> {
+        return pin(writer, family -> (rows, out) -> {
             throw new IOException("pin would omit the rows of the column family " + family + "; use openView instead");
         });
     }
 
-    private synchronized PinnedState pin(RowWriter writer, FamilyWriter others) {
+    private synchronized PinnedState pin(RowWriter writer, Function<String, RowWriter> others) {
         Pin pin = new Pin(opened(), writer, others);
         pins.add(pin);
         return pin;
@@ -386,7 +382,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      */
     @Override
     public Optional<PinnedState> digest() {
-        return Optional.of(pin(RocksDbStateMachine::writeRows, (family, rows, out) -> {
+        return Optional.of(pin(RocksDbStateMachine::writeRows, family -> (rows, out) -> {
             out.writeInt(-1); // No key has this length.
             out.writeUTF(family);
             writeRows(rows, out);
@@ -561,11 +557,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private final class Pin implements PinnedState {
         private final StateMachineDatabase database;
         private final RowWriter writer;
-        private final FamilyWriter otherWriter;
+        private final Function<String, RowWriter> otherWriter;
         private final RocksIterator rows;
         private final Map<String, RocksIterator> others = new TreeMap<>();
 
-        Pin(StateMachineDatabase database, RowWriter writer, FamilyWriter otherWriter) {
+        Pin(StateMachineDatabase database, RowWriter writer, Function<String, RowWriter> otherWriter) {
             this.database = database;
             this.writer = writer;
             this.otherWriter = otherWriter;
@@ -588,7 +584,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                     RocksIterator family = other.getValue();
                     family.seekToFirst();
                     if (family.isValid()) {
-                        otherWriter.write(other.getKey(), family, data);
+                        otherWriter.apply(other.getKey()).write(family, data);
                     }
                     family.status();
                 }

@@ -10,7 +10,6 @@ import org.rocksdb.WriteBatch;
  * through applying the batch, and then refuse all further writes to the database.
  */
 final class ValidatingWriteBatch extends WriteBatch {
-    private static final int DEFAULT_FAMILY = 0;
     private static final int MAX_QUOTED_BYTES = 64;
 
     private final StateMachineDatabaseOptions options;
@@ -38,27 +37,25 @@ final class ValidatingWriteBatch extends WriteBatch {
 
     @Override
     public void deleteRange(ColumnFamilyHandle family, byte[] first, byte[] end) throws RocksDBException {
-        if (family.getID() == DEFAULT_FAMILY) {
-            deleteRange(first, end);
-        } else {
-            super.deleteRange(family, first, end);
-        }
+        requireDeletable(options, first, end);
+        super.deleteRange(family, first, end);
     }
 
     @Override
     public void merge(byte[] key, byte[] operand) throws RocksDBException {
-        if (!options.hasMergeOperator()) {
-            throw new IllegalArgumentException("merge needs a merge operator; set one in configure");
-        }
+        requireMergeOperator();
         super.merge(key, operand);
     }
 
     @Override
     public void merge(ColumnFamilyHandle family, byte[] key, byte[] operand) throws RocksDBException {
-        if (family.getID() == DEFAULT_FAMILY) {
-            merge(key, operand);
-        } else {
-            super.merge(family, key, operand);
+        requireMergeOperator();
+        super.merge(family, key, operand);
+    }
+
+    private void requireMergeOperator() {
+        if (!options.hasMergeOperator()) {
+            throw new IllegalArgumentException("merge needs a merge operator; set one in configure");
         }
     }
 
