@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.FlushBatcher;
-import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Mutations;
@@ -20,7 +19,6 @@ import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import dev.coracle.transport.tcp.internal.wire.CallPart;
 import dev.coracle.transport.tcp.internal.wire.CallRequest;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -38,11 +36,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The framework's own requests between nodes and clients , many in a frame. */
-@ParameterizedClass(name = "in bundles: {0}")
-@ValueSource(booleans = {false, true})
+@ParameterizedClass(name = "in bundles: {0}, {1}")
+@CsvSource({"false, PLAINTEXT", "true, PLAINTEXT", "true, TLS"})
 @Tag("slow")
 @Tag("jdk")
 class FramedCallsTest {
@@ -58,8 +56,11 @@ class FramedCallsTest {
     private static final int MAX_FRAME_BYTES = 128 << 10;
     private static final int MAX_CALLS = 500;
 
-    @Parameter
+    @Parameter(0)
     boolean inBundles;
+
+    @Parameter(1)
+    Security security;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
@@ -87,7 +88,7 @@ class FramedCallsTest {
     }
 
     private TcpTransport node(String address) throws IOException {
-        TcpTransport node = TcpTransport.bind(TcpTransportTest.config(2, address, new MemorySnapshotStore())
+        TcpTransport node = TcpTransport.bind(security.config(2, address, new MemorySnapshotStore())
                 .maxFrameBytes(MAX_FRAME_BYTES)
                 .chunkBytes(MAX_FRAME_BYTES / 2)
                 .maxCalls(MAX_CALLS)
@@ -99,7 +100,8 @@ class FramedCallsTest {
 
     /** Returns a client that is connected to the node. */
     private TcpClient client(String address) throws Exception {
-        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
+        TcpClient client =
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, address);
         return client;
@@ -161,7 +163,7 @@ class FramedCallsTest {
                 return kind == ECHO ? 100 : 0;
             }
         };
-        TcpTransport node = TcpTransport.bind(TcpTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport node = TcpTransport.bind(security.config(2, "127.0.0.1:0", new MemorySnapshotStore())
                 .callHandler(handler)
                 .build());
         opened.add(node);
@@ -240,7 +242,7 @@ class FramedCallsTest {
     @Test
     void anAnswerThatTheCallerDoesNotTakeLeavesTheOthersAlone() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        TcpTransport caller = TcpTransport.bind(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport caller = TcpTransport.bind(security.config(1, "127.0.0.1:0", new MemorySnapshotStore())
                 .maxFrameBytes(MAX_FRAME_BYTES / 2)
                 .chunkBytes(MAX_FRAME_BYTES / 4)
                 .build());
@@ -315,7 +317,7 @@ class FramedCallsTest {
     @Test
     void aCancelledRequestFreesItsPlace() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
-        TcpTransport caller = TcpTransport.bind(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+        TcpTransport caller = TcpTransport.bind(security.config(1, "127.0.0.1:0", new MemorySnapshotStore())
                 .maxCalls(2)
                 .build());
         opened.add(caller);
@@ -383,9 +385,10 @@ class FramedCallsTest {
 
     @Test
     void requestsToANodeThatDoesNotGreetAreNotSent() throws Exception {
-        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
+        TcpClient client =
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
-        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket port = security.listen()) {
             String address = "127.0.0.1:" + port.getLocalPort();
             CompletableFuture<byte[]> patient = call(client, address, ECHO, bytes("x"), LONG);
             try (Socket node = port.accept()) {
@@ -406,9 +409,10 @@ class FramedCallsTest {
 
     @Test
     void aResponseThatIsStillArrivingIsASignOfLife() throws Exception {
-        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
+        TcpClient client =
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
-        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket port = security.listen()) {
             String address = "127.0.0.1:" + port.getLocalPort();
             CompletableFuture<byte[]> reply = call(client, address, ECHO, bytes("x"), LONG);
             try (Socket node = port.accept()) {
@@ -429,7 +433,8 @@ class FramedCallsTest {
     void oneSilentConnectionIsEnoughToReplaceBoth() throws Exception {
         BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
         opened.add(line);
-        TcpClient client = TcpClient.open(TcpTransportTest.CLUSTER, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
+        TcpClient client =
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, line.address());
 
@@ -462,9 +467,8 @@ class FramedCallsTest {
                                 ? List.of(CallPart.bundle(1024, List.of(hello, hello)))
                                 : List.of(CallPart.request(1, request), CallPart.request(2, request))),
                 CallPart.CODEC.encode(List.of(CallPart.request(3, request))));
-        HostPort target = HostPort.parse(address, "address");
-        for (int round = 0; round < 150; round++) {
-            try (Socket socket = new Socket(target.host(), target.port())) {
+        for (int round = 0; round < (security == Security.TLS ? 50 : 150); round++) {
+            try (Socket socket = security.connect(address)) {
                 socket.setSoTimeout(20_000);
                 socket.getOutputStream().write(mutations.mutated(sound));
                 socket.shutdownOutput();

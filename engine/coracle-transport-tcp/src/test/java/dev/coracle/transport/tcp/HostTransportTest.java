@@ -44,8 +44,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Many groups on the transports of hosts. */
+@ParameterizedClass
+@EnumSource(Security.class)
 @Tag("slow")
 @Tag("jdk")
 class HostTransportTest {
@@ -53,6 +58,9 @@ class HostTransportTest {
     private static final MultiGroupBatchCodec FRAMES = new MultiGroupBatchCodec(EtcdCodec.INSTANCE.messages(), 1_000);
     private static final byte[] NOTE = {'n'};
     private static final int HELD = 1;
+
+    @Parameter
+    Security security;
 
     private final List<Host> hosts = new ArrayList<>();
 
@@ -65,9 +73,8 @@ class HostTransportTest {
         return group << 32 | host;
     }
 
-    private static TcpTransportConfig.Builder config(long id) {
-        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
-                .host(true);
+    private TcpTransportConfig.Builder config(long id) {
+        return security.config(id, "127.0.0.1:0", new MemorySnapshotStore()).host(true);
     }
 
     private record Replica(TcpTransport.Group transport, RecordingInbound inbound, MemorySnapshotStore snapshots) {}
@@ -149,7 +156,7 @@ class HostTransportTest {
     void aMessageInTheNameOfAnotherHostEndsTheStream() throws Exception {
         Host a = new Host(1);
         Replica replica = a.attach(7);
-        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), FrameConnection.PREFACE)) {
+        try (RawPeer peer = new RawPeer(security, a.transport.boundAddress(), FrameConnection.PREFACE)) {
             peer.send(LazilySerializedPayload.of(
                             HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "", List.of(), "", "")))
                     .send(LazilySerializedPayload.of(
@@ -164,7 +171,7 @@ class HostTransportTest {
     void aRequestOfAMemberWithoutAHostIsRefused() throws Exception {
         Host a = new Host(1);
         a.attach(7);
-        try (RawPeer peer = new RawPeer(a.transport.boundAddress(), FrameConnection.CALLS)) {
+        try (RawPeer peer = new RawPeer(security, a.transport.boundAddress(), FrameConnection.CALLS)) {
             byte[] request = CallRequest.CODEC.encode(new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY));
             peer.send(CallPart.CODEC.encode(List.of(CallPart.greeting(1 << 20))))
                     .send(CallPart.CODEC.encode(List.of(CallPart.request(1, request))));
@@ -181,8 +188,8 @@ class HostTransportTest {
     void hostsAndSingleMembersRefuseEachOther() throws Exception {
         Host host = new Host(1);
         Host single = new Host(2, config(2).host(false));
-        try (RawPeer toHost = new RawPeer(host.transport.boundAddress(), FrameConnection.PREFACE);
-                RawPeer toSingle = new RawPeer(single.transport.boundAddress(), FrameConnection.PREFACE)) {
+        try (RawPeer toHost = new RawPeer(security, host.transport.boundAddress(), FrameConnection.PREFACE);
+                RawPeer toSingle = new RawPeer(security, single.transport.boundAddress(), FrameConnection.PREFACE)) {
             toHost.send(LazilySerializedPayload.of(
                     HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "", List.of(), "", "")));
             toSingle.send(LazilySerializedPayload.of(

@@ -32,10 +32,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with too many callers, too many waiting answers, or blocked threads. */
+@ParameterizedClass
+@EnumSource(Security.class)
 @Tag("slow")
 @Tag("jdk")
 class LimitsTest {
@@ -48,6 +53,9 @@ class LimitsTest {
     private static final int QUERY = 3;
     private static final int WAIT = 4;
     private static final int BLOCK = 5;
+
+    @Parameter
+    Security security;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final BlockingQueue<CallHandler.Responder> waiting = new LinkedBlockingQueue<>();
@@ -99,8 +107,7 @@ class LimitsTest {
     }
 
     private TcpTransportConfig.Builder config(long id) {
-        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore())
-                .callHandler(new Handler());
+        return security.config(id, "127.0.0.1:0", new MemorySnapshotStore()).callHandler(new Handler());
     }
 
     private TcpTransport node(TcpTransportConfig.Builder config) throws IOException {
@@ -110,7 +117,7 @@ class LimitsTest {
     }
 
     private TcpClient client() {
-        return keep(TcpClient.open(0, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS));
+        return keep(TcpClient.open(0, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS));
     }
 
     private static TcpClient connected(TcpClient client, String address) throws Exception {
@@ -129,7 +136,7 @@ class LimitsTest {
 
     /** A client's connection that the node has admitted, and that reads no answers. */
     private Socket framedSocket(String address) throws IOException {
-        Socket socket = socket(address);
+        Socket socket = keep(security.connect(address));
         socket.getOutputStream().write(FrameConnection.CALLS);
         send(socket, CallPart.request(16 << 20, NOTHING));
         send(socket, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, ECHO, Bytes.EMPTY))));

@@ -16,10 +16,15 @@ public final class RawPeer implements AutoCloseable {
     public final BlockingQueue<byte[]> answers = new LinkedBlockingQueue<>();
     public final BlockingQueue<CallStatus> end = new LinkedBlockingQueue<>();
     private final NetworkThreads threads = NetworkThreads.ofNode(1, false);
-    private final Dialer dialer = new Dialer(null, threads);
+    private final Dialer dialer;
     private final ClientFrameStream call;
 
     public RawPeer(String address, byte[] preface) {
+        this(Security.PLAINTEXT, address, preface);
+    }
+
+    public RawPeer(Security security, String address, byte[] preface) {
+        dialer = new Dialer(security.channel(), threads);
         call = dialer.newStream(address, null, preface, 64 << 20, Runnable::run);
         for (int i = 0; i < 1_000; i++) {
             call.request();

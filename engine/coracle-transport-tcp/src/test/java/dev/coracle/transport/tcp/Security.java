@@ -1,15 +1,19 @@
 package dev.coracle.transport.tcp;
 
+import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.testsupport.Keytool;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import javax.net.ServerSocketFactory;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -50,7 +54,8 @@ public enum Security {
         }
     }
 
-    public TcpTransportConfig.Builder secure(TcpTransportConfig.Builder config) {
+    public TcpTransportConfig.Builder config(long id, String address, SnapshotStore snapshots) {
+        TcpTransportConfig.Builder config = TcpTransportTest.config(id, address, snapshots);
         return this == PLAINTEXT ? config : config.tls(channel(), channel());
     }
 
@@ -60,6 +65,12 @@ public enum Security {
                 ? null
                 : new TlsCredentials(
                         (X509ExtendedKeyManager) Keys.SHARED.identity[0], (X509TrustManager) Keys.SHARED.trusted[0]);
+    }
+
+    public ServerSocket listen() throws IOException {
+        ServerSocketFactory factory =
+                this == PLAINTEXT ? ServerSocketFactory.getDefault() : Keys.SHARED.context.getServerSocketFactory();
+        return factory.createServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
     }
 
     /** Opens a socket for frames. Its receive buffer is small, so that the node soon has to wait for the reader. */

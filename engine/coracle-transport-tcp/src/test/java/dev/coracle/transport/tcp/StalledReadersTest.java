@@ -40,10 +40,9 @@ class StalledReadersTest {
                 CallPart.CODEC.encode(List.of(CallPart.greeting(16 << 20))),
                 CallPart.CODEC.encode(
                         List.of(CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, 0, Bytes.EMPTY))))));
-        try (TcpTransport node =
-                TcpTransport.bind(security.secure(TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore()))
-                        .callHandler((from, kind, request, responder) -> responder.answer(response))
-                        .build())) {
+        try (TcpTransport node = TcpTransport.bind(security.config(1, "127.0.0.1:0", new MemorySnapshotStore())
+                .callHandler((from, kind, request, responder) -> responder.answer(response))
+                .build())) {
             List<DataInputStream> readers = new ArrayList<>();
             while (readers.size() < READERS) {
                 Socket socket = security.connect(node.boundAddress());

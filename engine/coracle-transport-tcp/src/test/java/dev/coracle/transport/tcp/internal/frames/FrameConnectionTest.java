@@ -14,7 +14,7 @@ import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.tcp.BreakableLine;
 import dev.coracle.transport.tcp.RawPeer;
-import dev.coracle.transport.tcp.TcpTransportTest;
+import dev.coracle.transport.tcp.Security;
 import dev.coracle.transport.tcp.internal.dial.Dialer;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
@@ -51,6 +51,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** How nodes talk in frames, and what becomes of those who say something else. */
 @Tag("slow")
@@ -58,6 +60,8 @@ import org.junit.jupiter.api.condition.OS;
 public class FrameConnectionTest {
     private static final long SEED = 20_261_220;
     private static final Codec<Batch> BATCHES = new Batch.Format(EtcdCodec.INSTANCE.messages(), 100);
+
+    private Security security = Security.PLAINTEXT;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final RecordingInbound inbound = new RecordingInbound();
@@ -69,8 +73,8 @@ public class FrameConnectionTest {
         }
     }
 
-    private static TcpTransportConfig.Builder config(long id) {
-        return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
+    private TcpTransportConfig.Builder config(long id) {
+        return security.config(id, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
     private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
@@ -87,7 +91,7 @@ public class FrameConnectionTest {
     }
 
     private RawPeer peer(TcpTransport transport) {
-        RawPeer peer = new RawPeer(transport.boundAddress(), FrameConnection.PREFACE);
+        RawPeer peer = new RawPeer(security, transport.boundAddress(), FrameConnection.PREFACE);
         opened.add(peer);
         return peer;
     }
@@ -110,8 +114,10 @@ public class FrameConnectionTest {
         }
     }
 
-    @Test
-    void nodesConnectWithFramesAlone() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void nodesConnectWithFramesAlone(Security chosen) throws Exception {
+        security = chosen;
         TcpTransport a = open(config(1), new RecordingInbound());
         BreakableLine line = line(open(config(2), inbound));
         a.setPeer(2, line.address());
@@ -123,8 +129,10 @@ public class FrameConnectionTest {
         assertThat(line.unframed).hasValue(0);
     }
 
-    @Test
-    void aLongFrameArrivesWhole() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void aLongFrameArrivesWhole(Security chosen) throws Exception {
+        security = chosen;
         TcpTransport a = open(config(1), new RecordingInbound());
         a.setPeer(2, open(config(2), inbound).boundAddress());
         greet(a, inbound, 1);
@@ -149,8 +157,10 @@ public class FrameConnectionTest {
     }
 
     /** Both sides reuse their buffers, so no message may keep a part of one. */
-    @Test
-    void framesOfAllSizesKeepTheirBytesWhenLaterOnesArrive() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void framesOfAllSizesKeepTheirBytesWhenLaterOnesArrive(Security chosen) throws Exception {
+        security = chosen;
         TcpTransport a = open(config(1), new RecordingInbound());
         a.setPeer(2, open(config(2), inbound).boundAddress());
         greet(a, inbound, 1);
@@ -296,8 +306,10 @@ public class FrameConnectionTest {
         assertThat(RecordingInbound.next(peer.end).isOk()).isTrue();
     }
 
-    @Test
-    void aFrameOverTheLimitIsRefusedBeforeItCame() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void aFrameOverTheLimitIsRefusedBeforeItCame(Security chosen) throws Exception {
+        security = chosen;
         TcpTransport transport = open(config(1).maxFrameBytes(100_000).chunkBytes(1_000), inbound);
         RawPeer peer = peer(transport);
         peer.send(HandshakeCodec.INSTANCE.encode(handshake(CLUSTER)));
@@ -307,8 +319,10 @@ public class FrameConnectionTest {
         assertThat(end.text()).isEqualTo("a frame of 200000 bytes is more than the limit of 100000");
     }
 
-    @Test
-    void framesMayComeByteByByte() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void framesMayComeByteByByte(Security chosen) throws Exception {
+        security = chosen;
         TcpTransport transport = open(config(1), inbound);
         try (Socket socket = connect(transport)) {
             for (byte one : conversation(
@@ -360,13 +374,15 @@ public class FrameConnectionTest {
     }
 
     /** Whoever damages what he sends gets an end, and everybody else goes on. */
-    @Test
-    void damagedFramesEndTheirConnectionAlone() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void damagedFramesEndTheirConnectionAlone(Security chosen) throws Exception {
+        security = chosen;
         Mutations mutations = new Mutations("a conversation in frames", SEED);
         TcpTransport transport = open(config(1), inbound);
         byte[] sound = conversation(
                 FrameConnection.PREFACE, HandshakeCodec.INSTANCE.encode(handshake(CLUSTER)), batch(1), batch(2));
-        for (int round = 0; round < 300; round++) {
+        for (int round = 0; round < (security == Security.TLS ? 50 : 300); round++) {
             try (Socket socket = connect(transport)) {
                 socket.getOutputStream().write(mutations.mutated(sound));
                 socket.shutdownOutput();
@@ -383,11 +399,8 @@ public class FrameConnectionTest {
         assertThat(inbound.next().commit()).isEqualTo(9);
     }
 
-    private static Socket connect(TcpTransport transport) throws IOException {
-        HostPort address = HostPort.parse(transport.boundAddress(), "address");
-        Socket socket = new Socket(address.host(), address.port());
-        socket.setSoTimeout(20_000);
-        return socket;
+    private Socket connect(TcpTransport transport) throws IOException {
+        return security.connect(transport.boundAddress());
     }
 
     /** What a caller says that opens a connection with frames. */

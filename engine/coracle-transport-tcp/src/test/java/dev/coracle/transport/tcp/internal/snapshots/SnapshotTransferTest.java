@@ -17,7 +17,7 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.tcp.BreakableLine;
 import dev.coracle.transport.tcp.RawPeer;
-import dev.coracle.transport.tcp.TcpTransportTest;
+import dev.coracle.transport.tcp.Security;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
@@ -44,10 +44,15 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots whose connections break, that come in the wrong number or too fast, and what is left of them. */
+@ParameterizedClass
+@EnumSource(Security.class)
 @Tag("slow")
 @Tag("jdk")
 class SnapshotTransferTest {
@@ -55,6 +60,9 @@ class SnapshotTransferTest {
     private static final RecordingInbound.SnapshotResult FAILED = new RecordingInbound.SnapshotResult(2, true);
     private static final SnapshotHead.Format HEADS = new SnapshotHead.Format(EtcdCodec.INSTANCE.messages());
     private static final Duration SHORT = Duration.ofMillis(100);
+
+    @Parameter
+    Security security;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
 
@@ -75,8 +83,8 @@ class SnapshotTransferTest {
         }
     }
 
-    private static TcpTransportConfig.Builder config(long id, MemorySnapshotStore snapshots) {
-        return TcpTransportTest.config(id, "127.0.0.1:0", snapshots);
+    private TcpTransportConfig.Builder config(long id, MemorySnapshotStore snapshots) {
+        return security.config(id, "127.0.0.1:0", snapshots);
     }
 
     private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
@@ -101,7 +109,7 @@ class SnapshotTransferTest {
 
     private RawPeer announce(
             TcpTransport to, long from, long incarnation, long term, SnapshotMetadata metadata, long size) {
-        RawPeer peer = new RawPeer(to.boundAddress(), FrameConnection.SNAPSHOT);
+        RawPeer peer = new RawPeer(security, to.boundAddress(), FrameConnection.SNAPSHOT);
         opened.add(peer);
         Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "", List.of(), "", "");
         Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
