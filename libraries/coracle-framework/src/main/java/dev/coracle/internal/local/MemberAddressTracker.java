@@ -80,7 +80,12 @@ public final class MemberAddressTracker implements GroupAddressBook {
 
     @Override
     public void connectRecorded() {
-        recorded().forEach(network::setPeer);
+        recorded().forEach((id, address) -> {
+            // The backup of an import may have no address.
+            if (!address.isEmpty()) {
+                network.setPeer(id, address);
+            }
+        });
     }
 
     @Override
