@@ -40,6 +40,10 @@ class ModuleSizesTest {
                     ? core
                     : ResolvedJars.of(folderOf(module)).stream()
                             .filter(jar -> !core.contains(jar))
+                            // The starter gets Jackson only through an optional dependency. Maven lists it because
+                            // tests need it.
+                            .filter(jar -> !(module.endsWith("starter")
+                                    && jar.getFileName().toString().startsWith("jackson-")))
                             .toList();
             double measured = megabytes(jars);
             sizes.assertThat(Double.parseDouble(row.group(2)))
