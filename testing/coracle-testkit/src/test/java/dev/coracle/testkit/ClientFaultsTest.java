@@ -1,6 +1,7 @@
 package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
@@ -207,6 +208,23 @@ class ClientFaultsTest {
         cluster.cut(cluster.hosts() - 1, leader);
         assertThat(client.propose("one").join()).isEqualTo("one");
         assertSucceedsSoon(client.propose("two"));
+    }
+
+    @Test
+    void askingAnUnreachableLeaderForItsAttributesDelaysNoRelayedCommand() {
+        RaftClient<String, String> client = client(leader);
+        cluster.cut(cluster.hosts() - 1, leader);
+        client.propose("one").join();
+
+        var attributes = client.leaderAttributes();
+        while (!attributes.isDone()) {
+            cluster.run(Duration.ofMillis(100));
+            assertSucceedsSoon(client.propose("two"));
+        }
+
+        assertThatThrownBy(attributes::join).hasMessageContaining("must reach directly");
+        cluster.mend();
+        assertThat(client.leaderAttributes().join()).isEmpty();
     }
 
     @Test

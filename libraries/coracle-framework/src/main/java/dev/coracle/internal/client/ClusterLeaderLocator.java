@@ -254,7 +254,12 @@ final class ClusterLeaderLocator implements LeaderLocator {
 
         @Override
         public void onRefusal(Failure failure) {
-            peer.retire();
+            if (relays && failure.kind() == Failure.Kind.NOT_LEADER && failure.leader() == leader()) {
+                // This request cannot be relayed, but others still can, so they must not wait for the search.
+                refresh();
+            } else {
+                peer.retire();
+            }
         }
     }
 }

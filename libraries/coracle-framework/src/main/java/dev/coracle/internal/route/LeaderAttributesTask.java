@@ -33,8 +33,10 @@ public record LeaderAttributesTask() implements LeaderTask<Map<String, String>> 
                             reply.responder() == 0 ? destination.leads(reply.list()) : reply.responder() == leader;
                     return leads
                             ? LeaderTaskCodec.result(this, reply.values(), "")
-                            : LeaderTaskCodec.failure(
-                                    new Failure(Failure.Kind.NOT_LEADER, leader, address + " is not the leader"));
+                            : LeaderTaskCodec.failure(new Failure(
+                                    Failure.Kind.NOT_LEADER,
+                                    leader,
+                                    address + " is not the leader, which the client must reach directly"));
                 });
     }
 
