@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.codec.Dialect;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,6 +79,19 @@ class AttributesTest {
             assertThatThrownBy(first.attributes(members.get(2))::join)
                     .hasCauseInstanceOf(IOException.class)
                     .hasMessageContaining("member 3 has not sent its attributes");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void membersReadThemInTheDialectOfRaftRs(@TempDir Path directory) throws Exception {
+        List<Member> members = Cluster.listed(2);
+        try (Cluster cluster = new Cluster(directory)) {
+            var rafts = cluster.with(builder -> builder.dialect(Dialect.RAFT_RS).attribute("api", "server-2:8080"))
+                    .startListed(members);
+            rafts.get(0).awaitLeader().join();
+
+            assertThat(rafts.get(0).attributes(members.get(1)).join()).isEqualTo(api(2));
         }
     }
 

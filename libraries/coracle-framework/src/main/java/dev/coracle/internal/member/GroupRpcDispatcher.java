@@ -156,7 +156,8 @@ public final class GroupRpcDispatcher {
     }
 
     private void members(ByteReader in, Responder responder) throws MalformedException {
-        if (identity.dialect() != Dialect.NATIVE) {
+        boolean wantsAttributes = in.hasMore();
+        if (identity.dialect() != Dialect.NATIVE && !wantsAttributes) {
             responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
             return;
         }
@@ -169,7 +170,7 @@ public final class GroupRpcDispatcher {
                 node.term(),
                 tasks.slowQuery(),
                 digest.isPinning());
-        if (!in.hasMore()) {
+        if (!wantsAttributes) {
             responder.answer(list.encode());
         } else if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
             responder.answer(new MemberAttributes(list, node.id(), attributes).encode());
