@@ -183,8 +183,10 @@ public interface Codec<T extends @Nullable Object> {
             public T decode(byte[] bytes) {
                 try {
                     return decode.apply(bytes);
+                } catch (IllegalArgumentException e) {
+                    throw e;
                 } catch (RuntimeException e) {
-                    throw invalid(bytes.length + " bytes cannot be decoded", e);
+                    throw new IllegalArgumentException(bytes.length + " bytes cannot be decoded: " + e, e);
                 }
             }
         };
@@ -206,34 +208,21 @@ public interface Codec<T extends @Nullable Object> {
             CheckedFunction<? super T, byte[]> encode, CheckedFunction<byte[], ? extends T> decode) {
         Objects.requireNonNull(encode, "encode");
         Objects.requireNonNull(decode, "decode");
-        return new Codec<>() {
-            @Override
-            public byte[] encode(T value) {
-                try {
-                    return encode.apply(value);
-                } catch (Exception e) {
-                    throw invalid("the value cannot be encoded", e);
-                }
-            }
-
-            @Override
-            public T decode(byte[] bytes) {
-                try {
-                    return decode.apply(bytes);
-                } catch (Exception e) {
-                    throw invalid(bytes.length + " bytes cannot be decoded", e);
-                }
-            }
-        };
+        return Codec.<T>of(
+                value -> call(encode, value, "the value cannot be encoded: "),
+                bytes -> call(decode, bytes, "the bytes cannot be decoded: "));
     }
 
-    private static IllegalArgumentException invalid(String problem, Exception cause) {
-        if (cause instanceof InterruptedException) {
-            Thread.currentThread().interrupt();
+    private static <A extends @Nullable Object, B extends @Nullable Object> B call(
+            CheckedFunction<? super A, ? extends B> function, A argument, String problem) {
+        try {
+            return function.apply(argument);
+        } catch (Exception e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
+            throw e instanceof IllegalArgumentException known ? known : new IllegalArgumentException(problem + e, e);
         }
-        return cause instanceof IllegalArgumentException known
-                ? known
-                : new IllegalArgumentException(problem + ": " + cause, cause);
     }
 
     /** Returns a codec that encodes an {@code Integer} as four bytes in big-endian order. */

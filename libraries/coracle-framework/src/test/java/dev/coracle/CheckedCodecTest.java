@@ -48,7 +48,7 @@ class CheckedCodecTest {
         for (Exception thrown : List.of(new IOException("truncated"), new IllegalStateException("truncated"))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> throwing(thrown).decode(new byte[3]))
-                    .withMessage("3 bytes cannot be decoded: " + thrown)
+                    .withMessage("the bytes cannot be decoded: " + thrown)
                     .withCause(thrown);
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> throwing(thrown).encode("rope"))
