@@ -264,7 +264,8 @@ public final class RaftNode implements AutoCloseable {
      * entry's index once this node has applied it.
      *
      * <p>Use a barrier to test whether members can write: any member whose log reaches that index has written to its
-     * log since this call. A barrier is accepted even when the disk is too full for commands.
+     * log since this call. A barrier is accepted even when the disk is too full for commands, unless it starts a
+     * sequence.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
         Reply<@Nullable Object> applied = new Reply<@Nullable Object>() {

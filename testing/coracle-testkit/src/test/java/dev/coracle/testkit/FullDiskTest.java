@@ -1,6 +1,7 @@
 package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.sim.SimDisk;
@@ -56,6 +57,20 @@ class FullDiskTest {
 
             assertThat(cluster.runUntil(() -> cluster.member(joiner) != null, LONG))
                     .isTrue();
+        }
+    }
+
+    @Test
+    void openingALeadersProposerUsesNoneOfTheReserve() {
+        try (SimulatedCluster<String, Void> cluster = new SimulatedCluster<>(
+                1, GuestList::new, Codec.utf8(), Codec.nothing(), builder -> builder.segmentBytes(16_384))) {
+            int only = cluster.addHost();
+            cluster.internals().processes().host(only).disk().setCapacity(WalOptions.DEFAULTS.lowSpaceBytes());
+            cluster.startFirst(only, 1);
+            cluster.run(Duration.ofSeconds(10));
+            var member = cluster.member(only);
+
+            assertThatThrownBy(member.asLeader(member.term())::join).hasMessageContaining("no space");
         }
     }
 

@@ -105,7 +105,9 @@ public final class ProposalAppender {
         if (sequenced != null && !admitsInOrder(proposal, sequenced)) {
             return;
         }
-        if (!store.hasSpace() && !proposal.entry.isEmpty() && !settings.usesReserve.test(proposal.entry)) {
+        // A sequence never uses the reserve, because its caller starts a new one after each refusal.
+        if (!store.hasSpace()
+                && (sequenced != null || !(proposal.entry.isEmpty() || settings.usesReserve.test(proposal.entry)))) {
             openRequests.fail(
                     proposal,
                     RequestFailureFactory.of(Failure.Kind.NO_SPACE, "the disk has no space for more proposals"));
