@@ -66,9 +66,9 @@ import org.jspecify.annotations.Nullable;
  * a returned future, or polling it, does not depend on any callback having run.
  *
  * <p>{@link StateMachine#apply} may wait for the futures of {@link #statusAsync}, {@link #reports}, {@link #canStop},
- * {@link #attributes} and {@link #stepDown}. It may also wait for {@link #stopped}, but only with a timeout. All other requests may need
- * the thread that runs {@code apply}. Blocking that thread on such a request, or on a stage that depends on one, throws
- * {@link IllegalStateException}.
+ * {@link #attributes} and {@link #stepDown}. It may also wait for {@link #stopped}, but only with a timeout. All other
+ * requests may need the thread that runs {@code apply}. Blocking that thread on such a request, or on a stage that
+ * depends on one, throws {@link IllegalStateException}.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -155,16 +155,19 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      *
      * <p>The proposer never forwards or retries a command. The log gets a prefix of its commands, in the order of the
      * calls and all in this term, so there is no need to wait for a result before the next call. Commands from other
-     * sources, such as {@link #propose}, clients and timers, may come between them.
+     * sources, such as {@link #propose}, clients and timers, may come between them. Changes that must take effect
+     * together belong in one command.
      *
-     * <p>Once a command is not appended, for whatever reason, no later one is. This includes a call that throws, as do
-     * those with an idempotency key. A command that was appended reports its real outcome, even after the leadership has
-     * ended, or {@link RaftException.Certainty#UNKNOWN}. A refusal by {@link StateMachine#apply} is such an outcome, and
-     * does not affect later commands. After any other failure, call this method again, and read the state again.
+     * <p>Once a command is not appended, for whatever reason, no later one is. This includes a refusal by
+     * {@link RaftBuilder#commandCheck}, and a call that throws, as do those with an idempotency key. A command that was
+     * appended reports its real outcome, even after the leadership has ended, or
+     * {@link RaftException.Certainty#UNKNOWN}. A refusal by {@link StateMachine#apply} is such an outcome, and does not
+     * affect later commands. After any other failure, call this method again, and read the state again.
      *
      * @param term the term from {@link #term} or {@link RaftListener#onLeadershipGained}
      * @return a future that completes with the proposer within {@link RaftBuilder#requestTimeout}. It fails as
-     *     {@link RaftException.Kind#NO_LEADER} if this member is not the leader in that term, and is always safe to retry
+     *     {@link RaftException.Kind#NO_LEADER} if this member is not the leader in that term, and otherwise like a
+     *     command. It is always safe to retry
      */
     public CompletableFuture<Proposer<C, R>> asLeader(long term) {
         return request(engine -> {
