@@ -22,7 +22,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Whether the connections of a test use TLS, with one certificate for all parties. */
 public enum Security {
@@ -63,8 +63,8 @@ public enum Security {
     public TlsCredentials channel() {
         return this == PLAINTEXT
                 ? null
-                : new TlsCredentials(
-                        (X509ExtendedKeyManager) Keys.SHARED.identity[0], (X509TrustManager) Keys.SHARED.trusted[0]);
+                : new TlsCredentials((X509ExtendedKeyManager) Keys.SHARED.identity[0], (X509ExtendedTrustManager)
+                        Keys.SHARED.trusted[0]);
     }
 
     public ServerSocket listen() throws IOException {

@@ -27,7 +27,6 @@ import dev.coracle.transport.tcp.internal.spi.Verdict;
 import dev.coracle.transport.tcp.internal.support.TransportLogging;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.reflect.Proxy;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,13 +42,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,8 +103,9 @@ class TlsTest {
     }
 
     private static TlsCredentials channel(long node) throws Exception {
-        return new TlsCredentials((X509ExtendedKeyManager) identityOf(node).getKeyManagers()[0], (X509TrustManager)
-                trusted().getTrustManagers()[0]);
+        return new TlsCredentials(
+                (X509ExtendedKeyManager) identityOf(node).getKeyManagers()[0],
+                (X509ExtendedTrustManager) trusted().getTrustManagers()[0]);
     }
 
     /** Compares the certificate's name with the id that is claimed. */
@@ -133,6 +134,49 @@ class TlsTest {
             } catch (SSLPeerUnverifiedException e) {
                 return Verdict.refused(RefusalCode.IDENTITY, "no certificate");
             }
+        }
+    }
+
+    private static final class FailingTrustManager extends X509ExtendedTrustManager {
+        private final Runnable failure;
+
+        FailingTrustManager(Runnable failure) {
+            this.failure = failure;
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) {
+            failure.run();
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {
+            failure.run();
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) {
+            failure.run();
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) {
+            failure.run();
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) {
+            failure.run();
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) {
+            failure.run();
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
         }
     }
 
@@ -185,14 +229,10 @@ class TlsTest {
     void aLinkageErrorIsReportedAndNoCallFollowsIt() throws Exception {
         Error error = new NoSuchMethodError("of another version");
         AtomicInteger handshakes = new AtomicInteger();
-        TlsCredentials broken = new TlsCredentials(channel(1).keyManager(), (X509TrustManager) Proxy.newProxyInstance(
-                TlsTest.class.getClassLoader(), new Class<?>[] {X509TrustManager.class}, (self, method, values) -> {
-                    if (method.getName().equals("checkServerTrusted")) {
-                        handshakes.incrementAndGet();
-                        throw error;
-                    }
-                    return new X509Certificate[0];
-                }));
+        TlsCredentials broken = new TlsCredentials(channel(1).keyManager(), new FailingTrustManager(() -> {
+            handshakes.incrementAndGet();
+            throw error;
+        }));
         BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
         TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
         TcpTransport a = open(1, broken, new RecordingInbound(), new TransportListener() {
@@ -243,6 +283,20 @@ class TlsTest {
                 .isTrue();
         assertThat(line.framed).hasValue(3);
         assertThat(line.unframed).hasValue(0);
+    }
+
+    /** Netty 4.1 may wrap any other kind of trust manager in one that ignores the host name. */
+    @Test
+    void verifiesTheHostNameAndAcceptsOnlyTrustManagersThatCanDoSo() throws Exception {
+        TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        TcpTransport a = open(1, channel(1), new RecordingInbound(), TransportListener.NONE);
+        String unnamed = b.boundAddress().replace("127.0.0.1", "localhost");
+        CallTest.assertFails(
+                a.call(unnamed, 1, new byte[0], Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS)),
+                CallException.Kind.UNTRUSTED,
+                "localhost found");
+        assertThat(TlsCredentials.class.getMethod("trustManager").getReturnType())
+                .isEqualTo(X509ExtendedTrustManager.class);
     }
 
     @Test

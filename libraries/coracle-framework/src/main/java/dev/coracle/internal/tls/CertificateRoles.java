@@ -51,7 +51,6 @@ public record CertificateRoles(List<String> names, String objection) {
      * the server that accepts the connections.
      */
     public static Function<Connection, CertificateRoles> reader(@Nullable TlsCredentials credentials) {
-
         return connection -> {
             SSLSession session = connection.session();
             try {

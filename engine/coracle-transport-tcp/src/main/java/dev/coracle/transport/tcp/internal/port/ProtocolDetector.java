@@ -32,7 +32,6 @@ import org.slf4j.LoggerFactory;
  * Reads the first bytes of each incoming connection, and hands the connection to a {@link FramedService} or to gRPC.
  * Connections with any other protocol, such as those of port scanners, are closed with one warning per host and reason
  * (see {@link WarningDeduplicator}).
- *
  */
 public final class ProtocolDetector {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
@@ -46,8 +45,8 @@ public final class ProtocolDetector {
     private static final long ACCEPT_PAUSE_MILLIS = 2;
 
     private static final String WITHOUT_GRPC =
-            "it begins with gRPC. For raftify's members and tools, add the dependency"
-                    + " dev.coracle:coracle-transport-grpc. If it runs Coracle and never connects, "
+            "it asks for gRPC or another protocol that is not Coracle's. For raftify's members and tools, add the"
+                    + " dependency dev.coracle:coracle-transport-grpc. If it runs Coracle and never connects, "
                     + SenderLevel.OUTDATED;
 
     private final NetworkThreads threads;
@@ -62,6 +61,7 @@ public final class ProtocolDetector {
 
     /**
      * Creates a detector for one port.
+     *
      * @param grpc the server for gRPC, or null if there is none
      * @param tls the TLS settings for frame connections, or null if the port is plaintext
      * @param framed the services of frame connections, whose prefaces must all have the same length
@@ -191,8 +191,7 @@ public final class ProtocolDetector {
             SocketAddress remote = channel.channel().remoteAddress();
             if (grpc == null) {
                 // Never respond, because a caller takes a response without Coracle's service for that of raftify.
-                // Callers
-                // also try gRPC after any connection has closed early, so this is no warning.
+                // Callers also try gRPC after any connection has closed early, so this is no warning.
                 logClosing(remote, WITHOUT_GRPC, false);
                 ChannelFuture unused = channel.close();
                 return;

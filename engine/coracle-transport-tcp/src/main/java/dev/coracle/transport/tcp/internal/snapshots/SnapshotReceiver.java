@@ -57,8 +57,7 @@ public final class SnapshotReceiver implements ServerFrameStream.Listener {
     private volatile boolean resuming;
 
     // The next two fields are written by the stream's callbacks, which run one at a time, and by retry(). No message
-    // callback
-    // can run at the same time as retry(), because this class requests no message while it waits for a retry.
+    // callback can run at the same time as retry(), because this class requests no message while it waits for a retry.
     private volatile @Nullable SnapshotHead head;
     private volatile @Nullable IncomingSnapshot snapshot;
 
