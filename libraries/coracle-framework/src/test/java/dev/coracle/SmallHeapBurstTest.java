@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,9 +56,36 @@ class SmallHeapBurstTest {
                         .addresses(member.raftAddress())
                         .requestTimeout(Await.TIMEOUT)
                         .open()) {
+            System.out.println("small: " + smallCommandsAfterBurst(member, client));
             System.out.println("member: " + burst(member::propose));
             System.out.println("client: " + burst(client::propose));
         }
+    }
+
+    /** The member's own commands use all of its share, and then a client sends small ones. */
+    private static Set<String> smallCommandsAfterBurst(Raft<byte[], Long, ?> member, RaftClient<byte[], Long> client) {
+        LongSupplier pendingBytes = () -> member.status().activity().openRequestBytes();
+        client.propose(new byte[1]).join();
+        burstOver = new CompletableFuture<>();
+        List<CompletableFuture<String>> own = new ArrayList<>();
+        for (int size = 1 << 20; size >= 256; size /= 2) {
+            for (int i = 0; i < 10; i++) {
+                own.add(outcomeOf(member.propose(new byte[size])));
+            }
+        }
+        long before = pendingBytes.getAsLong();
+        List<CompletableFuture<String>> outcomes = Stream.generate(() -> outcomeOf(client.propose(new byte[1000])))
+                .limit(100)
+                .toList();
+        Await.until(() -> outcomes.stream().anyMatch(Future::isDone) || pendingBytes.getAsLong() > before + 50_000);
+        endBurst(own);
+        return endBurst(outcomes);
+    }
+
+    private static CompletableFuture<String> outcomeOf(CompletableFuture<Long> request) {
+        return request.handle((result, error) -> error instanceof RaftException failure
+                ? failure.kind().name()
+                : error == null ? "APPLIED" : error.toString());
     }
 
     private static Set<String> burst(Function<byte[], CompletableFuture<Long>> propose) {
@@ -63,11 +93,12 @@ class SmallHeapBurstTest {
         burstOver = new CompletableFuture<>();
         List<CompletableFuture<String>> outcomes = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            outcomes.add(propose.apply(new byte[1 << 20])
-                    .handle((result, error) -> error instanceof RaftException failure
-                            ? failure.kind().name()
-                            : error == null ? "APPLIED" : error.toString()));
+            outcomes.add(outcomeOf(propose.apply(new byte[1 << 20])));
         }
+        return endBurst(outcomes);
+    }
+
+    private static Set<String> endBurst(List<CompletableFuture<String>> outcomes) {
         burstOver.complete(true);
         return new TreeSet<>(outcomes.stream().map(CompletableFuture::join).toList());
     }
@@ -80,7 +111,7 @@ class SmallHeapBurstTest {
                 .start();
         try {
             assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .contains("member: [APPLIED, OVERLOADED]", "client: [APPLIED, OVERLOADED]");
+                    .contains("member: [APPLIED, OVERLOADED]", "client: [APPLIED, OVERLOADED]", "small: [APPLIED]");
         } finally {
             process.destroyForcibly();
         }

@@ -16,4 +16,12 @@ public final class PendingBytesDefault {
         long share = heap.isKnown() ? Math.min(heap.maxBytes() / 8, MAX_BYTES) : MAX_BYTES;
         return Math.max(share, 2 * (largestCommandBytes + OVERHEAD_BYTES));
     }
+
+    /**
+     * Returns the limit for the requests of all processes together, given the default for a member's own. The transport
+     * admits large requests for the same share of the heap, so the reserve keeps room for small ones, such as lease renewals.
+     */
+    static long withReserve(long defaultBytes) {
+        return Math.max(defaultBytes, Math.min(defaultBytes + defaultBytes / 2, MAX_BYTES));
+    }
 }

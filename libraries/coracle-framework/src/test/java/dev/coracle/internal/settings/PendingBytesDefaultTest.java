@@ -15,6 +15,12 @@ class PendingBytesDefaultTest {
                 .isEqualTo(expectedMebibytes << 20);
     }
 
+    @ParameterizedTest
+    @CsvSource({"16, 24", "48, 64", "64, 64", "256, 256"})
+    void onlyASmallLimitGetsAReserve(long mebibytes, long expectedMebibytes) {
+        assertThat(PendingBytesDefault.withReserve(mebibytes << 20)).isEqualTo(expectedMebibytes << 20);
+    }
+
     @Test
     void admitsTwoOfTheLargestCommands() {
         assertThat(PendingBytesDefault.of(new Heap(64 << 20, true, 0), 8 << 20))
