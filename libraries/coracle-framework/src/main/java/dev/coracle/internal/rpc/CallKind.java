@@ -79,8 +79,6 @@ public enum CallKind {
 
     /** Takes a snapshot on the receiver and returns its index. */
     SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
-    /** Requests a member's Raft status in raftify's JSON format. */
-    DEBUG_STATE(28, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
      * Returns the {@code CodecSchema} of the leader's results. A caller requests it after receiving a result with
@@ -94,6 +92,9 @@ public enum CallKind {
 
     /** Sends the schema of the sender's commands, and returns the receiver's. See {@code CommandSchemaGate}. */
     EXCHANGE_SCHEMA(27, Role.MEMBER, Purpose.OPERATION),
+
+    /** Requests a member's Raft status in raftify's JSON format. */
+    DEBUG_STATE(28, Role.ADMINISTRATOR, Purpose.OPERATION),
     /**
      * Performs a step of a verification, which compares the members' states. The request either prepares the receiver
      * for the verification, or asks for the receiver's progress and the digest of its state.

@@ -37,6 +37,7 @@ class CallKindTest {
             25 LEASE_QUERY client state settled
             26 FOLLOWER_QUERY member state settled
             27 EXCHANGE_SCHEMA member essential
+            28 DEBUG_STATE administrator essential
             40 DIGEST administrator essential
             41 TRY_PIN administrator essential
             50 VERSION member essential
