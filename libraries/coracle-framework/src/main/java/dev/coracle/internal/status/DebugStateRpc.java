@@ -34,7 +34,9 @@ public final class DebugStateRpc {
                 // Members of raftify and of earlier releases offer their status only through raftify's service.
                 boolean unknown = RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, e)
                         || RpcClientUtils.is(CallException.Kind.REFUSED, e);
-                if (GrpcSupport.INSTALLED.isEmpty()) {
+                // Without gRPC, a member of raftify closes the connection without a response.
+                if (GrpcSupport.INSTALLED.isEmpty()
+                        && (unknown || RpcClientUtils.is(CallException.Kind.UNREACHABLE, e))) {
                     throw new CompletionException(new IOException(
                             RpcClientUtils.text(e) + ". Describing a member of raftify or of an earlier release "
                                     + GrpcSupport.NEEDS_MODULE,
