@@ -136,8 +136,13 @@ final class CertificateChains {
 
     /** Returns the authorities that the given credentials trust, or an empty list if they do not reveal them. */
     static List<X509Certificate> authoritiesOf(@Nullable TlsCredentials credentials) {
-        X509Certificate[] accepted =
-                credentials == null ? null : credentials.trustManager().getAcceptedIssuers();
-        return accepted == null ? List.of() : List.of(accepted);
+        try {
+            return credentials == null
+                    ? List.of()
+                    : List.of(credentials.trustManager().getAcceptedIssuers());
+        } catch (RuntimeException e) {
+            // Custom trust managers often return null, or throw.
+            return List.of();
+        }
     }
 }
