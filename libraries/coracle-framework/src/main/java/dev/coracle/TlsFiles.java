@@ -97,7 +97,7 @@ public final class TlsFiles {
         return credentials.current(false);
     }
 
-    /** A builder for {@link TlsFiles}, which supports passwords and clients without a certificate. */
+    /** A builder for {@link TlsFiles}, which supports passwords. */
     public static final class Builder {
         private final Path authorities;
         private @Nullable Path certificate;
@@ -110,8 +110,8 @@ public final class TlsFiles {
         }
 
         /**
-         * Sets this side's certificate chain and private key, which may be in the same file. By default, a client
-         * presents no certificate.
+         * Sets this side's certificate chain and private key, which may be in the same file. Members refuse a
+         * client that presents no certificate.
          */
         public Builder certificate(Path certificateFile, Path keyFile) {
             certificate = Objects.requireNonNull(certificateFile, "certificate");
