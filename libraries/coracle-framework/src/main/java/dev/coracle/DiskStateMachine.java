@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,14 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      */
     default void copyForImport(Path source, Path directory) throws Exception {
         ImportSource.copy(source, directory);
+    }
+
+    /**
+     * Runs a member's call of {@code apply}, and returns its result. A base class overrides this method to stop the
+     * member after a disk failure that a subclass's {@code apply} has caught. A wrapper must forward it.
+     */
+    default R guardApply(Supplier<R> apply) {
+        return apply.get();
     }
 
     /**

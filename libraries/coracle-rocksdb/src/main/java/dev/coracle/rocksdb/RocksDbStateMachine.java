@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
@@ -163,24 +164,25 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /**
-     * {@inheritDoc}
-     *
-     * <p>If a database operation fails during the command, this implementation rethrows that failure, even if the
-     * subclass's own code has caught it. A subclass that overrides this overload loses that safeguard, so it must let
-     * every {@link UncheckedIOException} propagate.
-     */
     @Override
     public R apply(C command, EntryInfo entry) {
+        // A wrapper or a test may call this method without the guard.
+        return guardApply(() -> applyWithAnyEffects(command, entry));
+    }
+
+    /** Runs a command. If a database operation fails during it, rethrows that failure, even if the command caught it. */
+    @Override
+    public final R guardApply(Supplier<R> apply) {
+        Thread outer = applying;
         applying = Thread.currentThread();
         R result;
         try {
-            result = applyWithAnyEffects(command, entry);
+            result = apply.get();
         } catch (RuntimeException e) {
             requireUnbroken();
             throw e;
         } finally {
-            applying = null;
+            applying = outer;
         }
         requireUnbroken();
         return result;

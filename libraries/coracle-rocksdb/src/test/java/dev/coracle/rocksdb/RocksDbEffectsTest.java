@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,36 @@ class RocksDbEffectsTest {
             assertThat(List.of(published.take(), published.take())).containsExactly("first", "second");
             assertThat(raft.read(rows -> rows.get(bytes("second")) != null).join())
                     .isTrue();
+        }
+    }
+
+    @Test
+    void aCaughtFailureStopsAMemberThatOverridesTheOverloadWithTheEntry() throws Exception {
+        var machine = new RocksDbStateMachine<String, String>() {
+            @Override
+            public String apply(String row) {
+                put(bytes(row), bytes(""));
+                return row;
+            }
+
+            @Override
+            public String apply(String row, EntryInfo entry) {
+                // This invalid write makes the next one fail.
+                assertThatThrownBy(() -> db().deleteRange(bytes("z"), bytes("a")));
+                try {
+                    return apply(row);
+                } catch (UncheckedIOException e) {
+                    return "swallowed";
+                }
+            }
+        };
+        try (var raft = Raft.builder(machine, Codec.utf8(), Codec.utf8())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .segmentBytes(64 << 10)
+                .requestTimeout(Duration.ofSeconds(60))
+                .start()) {
+            assertThatThrownBy(() -> raft.propose("first").join()).isInstanceOf(CompletionException.class);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.coracle.internal.effects.state;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
@@ -41,6 +42,9 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private final EffectDivergenceDetector detector;
     private final OutcomeDivergenceDetector outcomes;
 
+    /** The application's state machine if it is on disk; otherwise null. */
+    private final @Nullable DiskStateMachine<C, R> onDisk;
+
     /** The application's state machine if it can emit events, send messages and schedule timers; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
 
@@ -69,6 +73,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         keys = new IdempotentCommandApplier<>(state, settings.results, log);
         names = settings.names;
         active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
+        onDisk = settings.machine instanceof DiskStateMachine<C, R> machine ? machine : null;
         activeFromStart = active != null && settings.effectsSince == 0;
     }
 
@@ -144,16 +149,20 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     @Override
     public R run(StateMachine<C, R> machine, C command, EntryInfo entry) {
         if (active == null) {
-            return machine.apply(command, entry);
+            return applyGuarded(machine, command, entry);
         }
         EffectCollector<C> recorder = new EffectCollector<>(state, codec, entry, term);
         try {
-            R result = machine.apply(command, entry.withEffects(recorder));
+            R result = applyGuarded(machine, command, entry.withEffects(recorder));
             recorder.commit();
             return result;
         } finally {
             recorder.close();
         }
+    }
+
+    private R applyGuarded(StateMachine<C, R> machine, C command, EntryInfo entry) {
+        return onDisk == null ? machine.apply(command, entry) : onDisk.guardApply(() -> machine.apply(command, entry));
     }
 
     @Override

@@ -168,7 +168,7 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
         @Override
         public R apply(C command, EntryInfo entry) {
             commands++;
-            return machine.apply(command, entry);
+            return machine.guardApply(() -> machine.apply(command, entry));
         }
 
         @Override
