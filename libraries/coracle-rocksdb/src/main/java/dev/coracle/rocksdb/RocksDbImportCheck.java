@@ -15,9 +15,21 @@ final class RocksDbImportCheck {
     private static final Pattern OWN_FILE = Pattern.compile("CURRENT|IDENTITY|LOCK|LOG(\\.old\\.\\d+)?|archive"
             + "|(MANIFEST|OPTIONS)-\\d+(\\.dbtmp)?|\\d+\\.(sst|ldb|blob|log|dbtmp)(\\.trash)?|"
             + Pattern.quote(Directories.LOST_AND_FOUND));
+    private static final Pattern LOG = Pattern.compile("(\\d+)\\.log");
+    private static final Pattern MANIFEST = Pattern.compile("MANIFEST-(\\d+)");
     private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^ *wal_dir=(.+)$");
 
     private RocksDbImportCheck() {}
+
+    /** Returns the highest number in the names of one kind of file, or -1. */
+    private static long highestNumber(List<String> names, Pattern kind) {
+        return names.stream()
+                .map(kind::matcher)
+                .filter(Matcher::matches)
+                .mapToLong(name -> Long.parseLong(name.group(1)))
+                .max()
+                .orElse(-1);
+    }
 
     static void requireOneDatabase(Path source) throws IOException {
         if (!Files.exists(source.resolve("CURRENT"))) {
@@ -29,8 +41,9 @@ final class RocksDbImportCheck {
                     .sorted()
                     .toList();
         }
-        // RocksDB always leaves a write-ahead log behind, even if it is empty.
-        boolean hasLog = names.stream().anyMatch(name -> name.endsWith(".log"));
+        // Opening a database creates a write-ahead log, and then a manifest with the next number. An older log may
+        // remain from the time before the logs were moved to another directory.
+        boolean hasLog = highestNumber(names, LOG) >= highestNumber(names, MANIFEST) - 1;
         for (String name : names) {
             if (!OWN_FILE.matcher(name).matches()) {
                 throw new IOException(name + " is no file of RocksDB, and would be lost. Move it away");
@@ -40,7 +53,8 @@ final class RocksDbImportCheck {
                         WAL_DIRECTORY.matcher(Files.readString(source.resolve(name), StandardCharsets.ISO_8859_1));
                 if (wal.find()) {
                     throw new IOException("its write-ahead log is in " + wal.group(1)
-                            + ". Copy the database and the .log files into one directory, and import that");
+                            + ". Copy the database and the .log files into one directory, and import that. If this"
+                            + " directory already has them all, import a copy without the OPTIONS files");
                 }
             }
         }

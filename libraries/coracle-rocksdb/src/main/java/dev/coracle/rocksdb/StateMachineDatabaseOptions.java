@@ -105,6 +105,8 @@ final class StateMachineDatabaseOptions extends Options {
         // Disable best-efforts recovery, because it would open a checkpoint with a missing file as an older state
         // instead of failing.
         setBestEffortsRecovery(false).setParanoidChecks(true);
+        // RocksDB would otherwise ignore the write-ahead log of an imported database.
+        setWalDir("");
         if (comparator != null && tableFormatConfig() == tables) {
             // Remove the Bloom filter if there is a custom comparator. The comparator may treat keys with different
             // bytes as equal, and the filter would then wrongly report such a key as absent.

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
@@ -50,7 +52,7 @@ class RocksDbImportTest {
             GroupType.of("names", group -> new Names(), Codec.utf8(), Codec.int64());
 
     /** Adds each command as a row, and returns the number of rows. */
-    private static final class Names extends RocksDbStateMachine<String, Long> {
+    private static class Names extends RocksDbStateMachine<String, Long> {
         @Override
         public Long apply(String name) {
             put(bytes(name), new byte[0]);
@@ -123,6 +125,14 @@ class RocksDbImportTest {
     private void restore() throws Exception {
         try (InputStream in = Files.newInputStream(backup)) {
             StoppedMember.restore(in, root.resolve("a"));
+        }
+    }
+
+    private void assertRestoredRows(long rows) throws Exception {
+        restore();
+        try (Members members = new Members(root)) {
+            assertThat(members.start("a", new Names()).read(Names::count).join())
+                    .isEqualTo(rows);
         }
     }
 
@@ -253,10 +263,41 @@ class RocksDbImportTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWriteAheadLogInAnotherDirectoryIsNotLeftBehind(boolean hasOlderLog) throws Exception {
+        if (hasOlderLog) {
+            RocksDB.open(source.toString()).close();
+        }
+        Path wal = root.resolve("wal");
+        writeSource(options -> options.setWalDir(wal.toString()));
+        assertRefused("its write-ahead log is in " + wal);
+
+        // The newest log is now that of a start, and not that of a flush.
+        try (Options options = new Options().setWalDir(wal.toString());
+                RocksDB db = RocksDB.open(options, source.toString())) {
+            db.put(bytes("last"), new byte[0]);
+        }
+        try (Stream<Path> logs = Files.list(wal)) {
+            for (Path log : logs.toList()) {
+                Files.copy(log, source.resolve(log.getFileName()));
+            }
+        }
+        importState();
+        assertRestoredRows(ROWS + 1);
+    }
+
     @Test
-    void aWriteAheadLogInAnotherDirectoryIsNotLeftBehind() throws Exception {
-        writeSource(options -> options.setWalDir(root.resolve("wal").toString()));
-        assertRefused("its write-ahead log is in " + root.resolve("wal"));
+    void theOldOptionsCannotHideTheCopiedWriteAheadLog() throws Exception {
+        class WithOldOptions extends Names {
+            @Override
+            protected void configure(Options options) {
+                options.setWalDir(root.resolve("wal").toString());
+            }
+        }
+        writeSource(options -> options);
+        Raft.builder(new WithOldOptions(), Codec.utf8(), Codec.int64()).importState(source, backup);
+        assertRestoredRows(ROWS);
     }
 
     @Test
