@@ -761,7 +761,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * their outcome is unknown.
      *
      * <p>A {@link DiskStateMachine} with checkpoints then takes one, so that the next start replays no commands. That is
-     * abandoned after five seconds.
+     * abandoned after five seconds. It takes none during the rollback window of an upgrade to level 11, or if a replay
+     * might be needed to repair the state.
      *
      * <p>This method waits up to five seconds for a running call to the state machine to return, and up to five seconds
      * for a snapshot that is being written. If the state machine is still busy after that, it cannot be used for a new
