@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -131,6 +132,18 @@ class RocksDbLimitsTest {
         assertThatThrownBy(() -> table.apply(() -> assertThatThrownBy(() -> table.get("a")), ENTRY))
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("is damaged");
+    }
+
+    @Test
+    void anotherThreadCannotOpenAViewUntilTheOuterGuardHasEnded() throws Exception {
+        Table table = open(options -> {});
+
+        table.guardApply(() -> {
+            table.apply(() -> table.put("a", ""), ENTRY);
+            assertThatThrownBy(CompletableFuture.supplyAsync(table::openView, code -> new Thread(code).start())::join)
+                    .hasMessageContaining("another thread is applying a command");
+            return true;
+        });
     }
 
     @Test
