@@ -587,7 +587,7 @@ class RaftAutoConfigurationTest {
                 .getSocketFactory()
                 .createSocket(hostAndPort[0], Integer.parseInt(hostAndPort[1]))) {
             SSLParameters parameters = socket.getSSLParameters();
-            parameters.setApplicationProtocols(new String[] {"h2"});
+            parameters.setApplicationProtocols(new String[] {"coracle"});
             socket.setSSLParameters(parameters);
             return socket.getSession().getPeerPrincipal().getName();
         }

@@ -150,12 +150,10 @@ public final class ProtocolDetector {
     }
 
     private final class PrefaceDecoder extends ByteToMessageDecoder {
-
         private final AcceptedConnection caller;
         private @Nullable ScheduledFuture<?> timeout;
 
         PrefaceDecoder(AcceptedConnection caller) {
-
             this.caller = caller;
         }
 
