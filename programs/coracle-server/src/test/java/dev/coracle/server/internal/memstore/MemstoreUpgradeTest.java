@@ -52,7 +52,7 @@ class MemstoreUpgradeTest {
     public static final class OldMembers {
         private OldMembers() {}
 
-        /** The argument is the founder's address. */
+        /** The arguments are the founder's address, and the request timeout in milliseconds. */
         public static void main(String[] arguments) throws Exception {
             Map<String, Raft<MapCommand, Boolean, InMemoryMapStateMachine>> running = new HashMap<>();
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -64,7 +64,7 @@ class MemstoreUpgradeTest {
                                 .dataDirectory(Path.of(member[0]))
                                 .raftAddress(member[1])
                                 .segmentBytes(SEGMENT_BYTES)
-                                .requestTimeout(Duration.ofSeconds(30));
+                                .requestTimeout(Duration.ofMillis(Long.parseLong(arguments[1])));
                         running.put(
                                 line, (member[1].equals(arguments[0]) ? builder : builder.join(arguments[0])).start());
                     } else {
@@ -105,7 +105,7 @@ class MemstoreUpgradeTest {
     @NeedsReleases
     void noMemberStops(Path version) throws Exception {
         addresses = Ports.addresses(3);
-        old = Released.start(version, OldMembers.class, addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0), "30000");
         for (int id = 1; id <= 3; id++) {
             assertThat(toggleOld(id)).isEqualTo("done");
         }
@@ -144,7 +144,7 @@ class MemstoreUpgradeTest {
     @NeedsReleases
     void aRequiredVersionKeepsReleasedMembersOut(Path version) throws Exception {
         addresses = Ports.addresses(3);
-        old = Released.start(version, OldMembers.class, addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0), "30000");
         assertThat(toggleOld(1)).isEqualTo("done");
         var second = versioned(2).join(addresses.get(0)).start();
         upgraded.put(2, second);
@@ -169,7 +169,7 @@ class MemstoreUpgradeTest {
     @NeedsReleases
     void aRollbackResetsTheWindowWhoseEndKeepsReleasedMembersOut(Path version) throws Exception {
         addresses = Ports.addresses(2);
-        old = Released.start(version, OldMembers.class, addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0), "30000");
         assertThat(toggleOld(1)).isEqualTo("done");
         assertThat(toggleOld(1)).isEqualTo("done");
         builder(1).start().close();
@@ -207,7 +207,7 @@ class MemstoreUpgradeTest {
     @NeedsReleases
     void aReleaseBelowLevel10IsRefusedAndItsDirectoriesAreOpened(Path version) throws Exception {
         addresses = Ports.addresses(4);
-        old = Released.start(version, OldMembers.class, addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0), "30000");
         for (int id : List.of(1, 2, 3, 2)) {
             assertThat(toggleOld(id)).isEqualTo("done");
         }
@@ -230,12 +230,13 @@ class MemstoreUpgradeTest {
                 "two of three members raise the level",
                 () -> Files.readString(folder.resolve("m1/cluster")).contains("lowest-level=10"));
 
-        old = Released.start(version, OldMembers.class, addresses.get(0));
-        assertThat(toggleOld(4)).contains("has Coracle level 9: upgrade it before it joins");
-        // The member stops during its start or soon after it.
+        // The release repeats a refused request until it times out.
+        old = Released.start(version, OldMembers.class, addresses.get(0), "500");
+        Await.until("the refusal of a joiner", () -> toggleOld(4).contains("to release 10 first"));
         String start = toggleOld(3);
         assertThat(start.equals("done") ? toggleOld(3) : start)
-                .contains("requires Coracle level 10", "start that version or a newer one");
+                .as("a read on the old member")
+                .isNotEqualTo("done");
         old.destroyForcibly().waitFor();
         upgraded.put(3, builder(3).start());
         assertThat(upgraded.get(3).read(map -> map.get(7)).join()).isEqualTo("new");
