@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,8 @@ class MemberActivityTest {
             assertThat(activity.elections()).isPositive();
             assertThat(activity.leaderChanges()).isEqualTo(1);
             assertThat(activity.leaderCommit()).isEqualTo(status.commit());
-            assertThat(activity.pendingProposals()).isZero();
+            Await.until(
+                    "the member's own entries", () -> raft.status().activity().pendingProposals() == 0);
             assertThat(activity.failedCommands()).isEqualTo(Map.of(RaftException.Kind.TOO_LARGE, 1L));
             assertThat(activity.failedReads()).isEqualTo(1);
         }

@@ -81,7 +81,8 @@ class RaftMetricsTest {
                     .isBetween((double) before.commit(), (double) after.commit());
             assertThat(scrape.value("etcd_server_proposals_applied_total"))
                     .isBetween((double) before.applied(), (double) after.applied());
-            assertThat(scrape.value("etcd_server_proposals_pending")).isZero();
+            // Only the leader's record of the outcomes may be pending.
+            assertThat(scrape.value("etcd_server_proposals_pending")).isBetween(0.0, member == leader ? 1.0 : 0.0);
             assertThat(scrape.value("etcd_server_proposals_failed_total", "kind", "overloaded"))
                     .isZero();
             assertThat(scrape.value("coracle_voters")).isEqualTo(3);
