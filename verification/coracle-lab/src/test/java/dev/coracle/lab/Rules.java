@@ -367,9 +367,11 @@ record Rules(String root) {
                         root + ".wal..",
                         root + ".sim..",
                         root + ".transport..")
-                // It serves only real sockets.
+                // These serve only real sockets.
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".transport.tcp.internal.support.NetworkThreads")
+                .and()
+                .doNotHaveFullyQualifiedName(root + ".transport.tcp.internal.support.ClassLoaderLeakGuard")
                 .should(access(does.toList()));
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.transport.tcp.internal.support;
 
 import dev.coracle.node.transport.DaemonThreadFactory;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,8 @@ import java.util.function.Supplier;
  * the calling thread's stack.
  */
 public final class ClassLoaderLeakGuard {
+    private static final String JFR_PROPERTY = "io.netty.jfr.enabled";
+
     /** A task that opens a server port or a client. */
     public interface Opening<T> {
         T open() throws IOException;
@@ -29,6 +32,7 @@ public final class ClassLoaderLeakGuard {
         CompletableFuture<T> opened = new CompletableFuture<>();
         Runnable task = () -> {
             try {
+                initializeNettyWithoutJfr();
                 opened.complete(opening.open());
             } catch (Throwable thrown) {
                 opened.completeExceptionally(new CompletionException(thrown));
@@ -47,6 +51,22 @@ public final class ClassLoaderLeakGuard {
                 throw failure;
             }
             throw thrown instanceof RuntimeException failure ? failure : e;
+        }
+    }
+
+    /**
+     * Keeps Netty's allocators from adding a listener to the Flight Recorder, which would hold Netty's class loader
+     * forever. Netty reads the property only once.
+     */
+    private static synchronized void initializeNettyWithoutJfr() {
+        boolean isPermanent = ClassLoader.getSystemClassLoader().equals(ByteBufAllocator.class.getClassLoader());
+        if (!isPermanent && System.getProperty(JFR_PROPERTY) == null) {
+            System.setProperty(JFR_PROPERTY, "false");
+            try {
+                var unused = ByteBufAllocator.DEFAULT;
+            } finally {
+                System.clearProperty(JFR_PROPERTY);
+            }
         }
     }
 
