@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 
 /**
  * Keeps Netty from leaking the application's class loader through a thread that calls Coracle. Such a thread may belong
- * to an application server, and outlive the application. Netty can cause the leak in two ways. It leaves thread-local
- * values on the calling thread. It also keeps exceptions in static fields, and those exceptions refer to the classes on
- * the calling thread's stack.
+ * to an application server, and outlive the application. Netty can cause the leak in three ways. It leaves thread-local
+ * values on the calling thread. It keeps exceptions in static fields, and those exceptions refer to the classes on the
+ * calling thread's stack. It also adds a listener to the Flight Recorder.
  */
 public final class ClassLoaderLeakGuard {
     private static final String JFR_PROPERTY = "io.netty.jfr.enabled";
