@@ -21,24 +21,24 @@ module dev.coracle {
             dev.coracle.spring,
             dev.coracle.store,
             dev.coracle.testkit;
-    exports dev.coracle.internal.command to
+    exports dev.coracle.internal.requests.command to
             dev.coracle.entities,
             dev.coracle.metrics;
-    exports dev.coracle.internal.extension to
+    exports dev.coracle.internal.foundation.extension to
             dev.coracle.entities,
             dev.coracle.store,
             dev.coracle.testkit;
-    exports dev.coracle.internal.records to
+    exports dev.coracle.internal.foundation.records to
             dev.coracle.entities,
             dev.coracle.store;
-    exports dev.coracle.internal.settings to
+    exports dev.coracle.internal.foundation.settings to
             dev.coracle.cli,
             dev.coracle.commands,
             dev.coracle.store;
-    exports dev.coracle.internal.status to
+    exports dev.coracle.internal.management.status to
             dev.coracle.commands,
             dev.coracle.metrics;
-    exports dev.coracle.internal.world to
+    exports dev.coracle.internal.foundation.world to
             dev.coracle.junit,
             dev.coracle.store,
             dev.coracle.testkit;

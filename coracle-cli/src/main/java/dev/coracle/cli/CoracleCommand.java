@@ -1,7 +1,7 @@
 package dev.coracle.cli;
 
 import dev.coracle.commands.internal.GroupedCommandList;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;

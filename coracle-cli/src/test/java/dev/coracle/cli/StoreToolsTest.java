@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import dev.coracle.Raft;
-import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Op;

@@ -1,8 +1,8 @@
 package dev.coracle;
 
-import dev.coracle.internal.backup.BackupHeader;
-import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.hosts.backup.HostBackupHeader;
+import dev.coracle.internal.management.backup.BackupHeader;
+import dev.coracle.internal.management.backup.GroupBackupFormat;
 import dev.coracle.node.StorageException;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.coracle;
 
 import dev.coracle.effects.Once;
-import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.command.SessionSequenceWindow;
+import dev.coracle.internal.requests.command.CommandSender;
+import dev.coracle.internal.requests.command.SessionSequenceWindow;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import org.jspecify.annotations.Nullable;
 
 /**

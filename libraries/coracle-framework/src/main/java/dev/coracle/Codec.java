@@ -1,12 +1,12 @@
 package dev.coracle;
 
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.BytesCodec;
-import dev.coracle.internal.records.EnumEncoding;
-import dev.coracle.internal.records.FunctionBasedCodec;
-import dev.coracle.internal.records.ListCodec;
-import dev.coracle.internal.records.NullableCodec;
-import dev.coracle.internal.records.RecordCodec;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.records.BytesCodec;
+import dev.coracle.internal.foundation.records.EnumEncoding;
+import dev.coracle.internal.foundation.records.FunctionBasedCodec;
+import dev.coracle.internal.foundation.records.ListCodec;
+import dev.coracle.internal.foundation.records.NullableCodec;
+import dev.coracle.internal.foundation.records.RecordCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.checkpoint.ImportSource;
+import dev.coracle.internal.state.checkpoint.ImportSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import java.util.List;
 
 /**

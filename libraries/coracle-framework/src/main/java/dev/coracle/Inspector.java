@@ -1,16 +1,16 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCodeInvoker;
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.records.CodecSchema;
+import dev.coracle.internal.foundation.records.SchemaChanges;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.inspect.EntryPrinter;
 import dev.coracle.internal.inspect.InspectedLog;
 import dev.coracle.internal.inspect.LogFinder;
 import dev.coracle.internal.inspect.MetadataPrinter;
-import dev.coracle.internal.records.CodecSchema;
-import dev.coracle.internal.records.SchemaChanges;
+import dev.coracle.internal.state.checkpoint.CheckpointDirectories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;

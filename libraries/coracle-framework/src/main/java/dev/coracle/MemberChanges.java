@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.membership.RoleChangeTask;
+import dev.coracle.internal.management.membership.RoleChangeTask;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import java.util.ArrayList;

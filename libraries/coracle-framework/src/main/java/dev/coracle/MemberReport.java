@@ -1,7 +1,7 @@
 package dev.coracle;
 
-import dev.coracle.internal.status.ClusterProblemReporter;
-import dev.coracle.internal.status.MemberStatusRpc;
+import dev.coracle.internal.management.status.ClusterProblemReporter;
+import dev.coracle.internal.management.status.MemberStatusRpc;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.List;

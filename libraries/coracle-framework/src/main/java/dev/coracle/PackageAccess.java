@@ -2,11 +2,11 @@ package dev.coracle;
 
 import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.access.GroupService;
-import dev.coracle.internal.command.ClientEnvironment;
-import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.client.StoreClientRouting;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.command.ClientEnvironment;
+import dev.coracle.internal.state.directory.ClusterIds;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;

@@ -1,8 +1,11 @@
 package dev.coracle;
 
 import dev.coracle.internal.access.GroupService;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.GroupTypeSettings;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.hosts.backup.BackupGroupFilter;
@@ -14,11 +17,8 @@ import dev.coracle.internal.hosts.replicas.GroupClientDependencies;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
-import dev.coracle.internal.member.RaftMemberComponents;
-import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.management.membership.RemoveMemberTask;
+import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.status.StatusJson;
+import dev.coracle.internal.management.status.StatusJson;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 import dev.coracle.raft.Status;

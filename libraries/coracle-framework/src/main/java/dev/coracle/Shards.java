@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.foundation.base.GroupNames;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.coracle;
 
-import dev.coracle.internal.tls.CredentialFiles;
-import dev.coracle.internal.tls.CredentialWatcher;
-import dev.coracle.internal.tls.ReloadableCredentials;
-import dev.coracle.internal.world.PlatformThreadWorkerFactory;
-import dev.coracle.internal.world.SystemClockSource;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.PlatformThreadWorkerFactory;
+import dev.coracle.internal.foundation.world.SystemClockSource;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.tls.CredentialFiles;
+import dev.coracle.internal.management.tls.CredentialWatcher;
+import dev.coracle.internal.management.tls.ReloadableCredentials;
 import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.nio.file.Path;

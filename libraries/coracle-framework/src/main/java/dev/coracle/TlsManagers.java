@@ -1,7 +1,7 @@
 package dev.coracle;
 
-import dev.coracle.internal.tls.ReloadableCredentials;
-import dev.coracle.internal.world.SystemClockSource;
+import dev.coracle.internal.foundation.world.SystemClockSource;
+import dev.coracle.internal.management.tls.ReloadableCredentials;
 import dev.coracle.transport.tcp.TlsCredentials;
 import java.util.Arrays;
 import java.util.List;

@@ -5,10 +5,10 @@ import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.StateMachine.PinnedState;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.rpc.CallKind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -4,9 +4,9 @@ import static dev.coracle.Cluster.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.internal.member.Engines;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.assembly.member.Engines;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.state.machine.ClientSessionTable;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;

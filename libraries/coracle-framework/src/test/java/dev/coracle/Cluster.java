@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;

@@ -2,7 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -6,7 +6,7 @@ import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Disk;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

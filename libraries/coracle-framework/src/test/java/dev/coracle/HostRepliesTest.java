@@ -2,16 +2,16 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.client.GroupLocations;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
-import dev.coracle.internal.request.LeaderTaskCodec;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.requests.retry.LeaderTaskCodec;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.testsupport.Mutations;
 import java.util.HexFormat;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.coracle;
 import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

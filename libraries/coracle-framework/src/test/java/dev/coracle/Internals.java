@@ -1,8 +1,8 @@
 package dev.coracle;
 
-import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.command.SessionSequenceWindow;
-import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.requests.command.CommandSender;
+import dev.coracle.internal.requests.command.SessionSequenceWindow;
 
 /** Opens the API's package-private parts to the tests of internal packages. */
 public final class Internals {

@@ -4,9 +4,9 @@ import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.world.Network;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Network;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.rpc.CallKind;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

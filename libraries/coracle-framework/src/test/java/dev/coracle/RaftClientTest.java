@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

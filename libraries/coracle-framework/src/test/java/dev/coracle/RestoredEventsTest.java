@@ -7,7 +7,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.effects.Publisher;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

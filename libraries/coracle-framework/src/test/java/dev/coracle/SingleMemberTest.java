@@ -4,7 +4,7 @@ import static dev.coracle.Cluster.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;

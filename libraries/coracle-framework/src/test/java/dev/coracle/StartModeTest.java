@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.membership.ReserveMemberIdTask;
-import dev.coracle.internal.request.LeaderTaskCodec;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.membership.ReserveMemberIdTask;
+import dev.coracle.internal.requests.retry.LeaderTaskCodec;
+import dev.coracle.internal.requests.rpc.CallKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
-import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.state.ConfChangeContextCodec;
-import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.management.backup.GroupBackupFormat;
+import dev.coracle.internal.state.directory.ClusterIds;
+import dev.coracle.internal.state.machine.ConfChangeContextCodec;
+import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.node.FileDisk;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;

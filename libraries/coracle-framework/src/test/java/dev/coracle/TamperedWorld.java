@@ -1,8 +1,8 @@
 package dev.coracle;
 
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.Network;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.Network;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;

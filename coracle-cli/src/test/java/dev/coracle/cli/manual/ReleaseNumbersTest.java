@@ -2,7 +2,7 @@ package dev.coracle.cli.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

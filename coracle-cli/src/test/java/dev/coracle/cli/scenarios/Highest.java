@@ -6,7 +6,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.extension.WarningSource;
+import dev.coracle.internal.foundation.extension.WarningSource;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -1,7 +1,7 @@
 package dev.coracle.commands;
 
 import dev.coracle.Raft;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import picocli.CommandLine.IVersionProvider;
 
 /** Supplies Coracle's release for {@code --version}, and the version from the manifest of its jar. */

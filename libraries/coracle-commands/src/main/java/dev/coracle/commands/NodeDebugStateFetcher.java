@@ -3,7 +3,7 @@ package dev.coracle.commands;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.coracle.internal.status.DebugStateRpc;
+import dev.coracle.internal.management.status.DebugStateRpc;
 import dev.coracle.transport.tcp.TlsCredentials;
 import java.io.IOException;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;

@@ -23,7 +23,7 @@ import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

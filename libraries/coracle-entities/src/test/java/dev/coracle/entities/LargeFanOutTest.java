@@ -9,7 +9,7 @@ import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;

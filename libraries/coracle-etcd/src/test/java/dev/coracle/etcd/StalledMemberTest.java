@@ -2,7 +2,7 @@ package dev.coracle.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.store.Hold;

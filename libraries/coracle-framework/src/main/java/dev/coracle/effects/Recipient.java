@@ -1,7 +1,7 @@
 package dev.coracle.effects;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.foundation.base.GroupNames;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.ToIntFunction;

@@ -2,7 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.management.status.JsonFields;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

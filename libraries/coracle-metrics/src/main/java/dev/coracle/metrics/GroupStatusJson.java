@@ -7,7 +7,7 @@ import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.management.status.JsonFields;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the status of a host's groups, and of replica moves between hosts, as JSON for the status page. */

@@ -6,7 +6,7 @@ import static dev.coracle.metrics.ClusterStatusJson.word;
 import dev.coracle.GroupStatus;
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.management.status.JsonFields;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

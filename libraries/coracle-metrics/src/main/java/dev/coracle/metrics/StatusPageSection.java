@@ -1,6 +1,6 @@
 package dev.coracle.metrics;
 
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.management.status.JsonFields;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

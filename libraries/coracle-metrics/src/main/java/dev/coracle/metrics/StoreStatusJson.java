@@ -3,7 +3,7 @@ package dev.coracle.metrics;
 import static dev.coracle.metrics.ClusterStatusJson.array;
 import static dev.coracle.metrics.ClusterStatusJson.word;
 
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.management.status.JsonFields;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockDirectory;
 import dev.coracle.store.LockState;

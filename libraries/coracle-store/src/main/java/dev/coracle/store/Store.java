@@ -10,7 +10,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.client.RemoteStoreConnection;

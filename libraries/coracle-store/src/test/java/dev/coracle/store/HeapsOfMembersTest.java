@@ -7,7 +7,7 @@ import dev.coracle.Heap;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;

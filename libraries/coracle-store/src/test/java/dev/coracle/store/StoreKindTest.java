@@ -10,7 +10,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.ValueStateMachine;
-import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.StoreRevisions;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -3,7 +3,7 @@ package dev.coracle.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.facade.DefaultStore;

@@ -2,7 +2,7 @@ package dev.coracle.junit;
 
 import dev.coracle.Raft;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import java.time.Duration;
 import java.util.List;

@@ -18,7 +18,7 @@ import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.ByteArrayInputStream;

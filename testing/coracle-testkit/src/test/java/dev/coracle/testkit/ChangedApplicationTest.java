@@ -21,7 +21,7 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import java.io.ByteArrayInputStream;

@@ -10,7 +10,7 @@ import dev.coracle.StoppedHost;
 import dev.coracle.StoppedHost.Source;
 import dev.coracle.StoreRevisions;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;
 import java.io.ByteArrayInputStream;

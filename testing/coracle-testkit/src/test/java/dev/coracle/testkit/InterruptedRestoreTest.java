@@ -9,7 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.wal.FileSnapshotStore;

@@ -3,7 +3,7 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Lease;

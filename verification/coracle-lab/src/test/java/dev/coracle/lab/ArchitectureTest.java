@@ -39,9 +39,9 @@ class ArchitectureTest {
     private static final String VIOLATING = "dev.coracle.lab.violating";
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
-    private static final Pattern HOST_PARTS = Pattern.compile(
-            ROOT + "\\.(internal\\.("
-                    + "world\\.(World|Network)|(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.DeferredNetworkReference|backup\\.BackupSender))");
+    private static final Pattern HOST_PARTS = Pattern.compile(ROOT + "\\.(internal\\.("
+            + "\\w+\\.(world\\.(World|Network)|(process|identity|tls|raftify)\\..*|local\\.DeferredNetworkReference)"
+            + "|state\\.directory\\..*|management\\.backup\\.BackupSender|hosts\\.[^.]*))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -219,9 +219,10 @@ class ArchitectureTest {
     void internalPackagesUseOnlyThoseBeforeThem() {
         holds(
                 rules -> PackageOrder.ofFramework(rules.root()).rule(),
-                "internal.state.Upwards.laterPackage()",
-                "internal.state.Upwards.entryPoint()",
+                "internal.state.machine.Upwards.laterPackage()",
+                "internal.state.machine.Upwards.entryPoint()",
                 "metrics.Outsider.internal()");
+        PackageOrder.ofFramework(ROOT).absenceOfCycles().check(MAIN);
         PackageOrder.ofNode(ROOT).rule().check(MAIN);
         PackageOrder.ofTransport(ROOT).rule().check(MAIN);
         PackageOrder.ofGrpcTransport(ROOT).rule().check(MAIN);
@@ -267,22 +268,23 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostUseTheComponentsOfAMember() {
-        assertThat(usersOf(".internal.process.ServerProcessComponents"))
+        assertThat(usersOf(".internal.assembly.process.ServerProcessComponents"))
                 .containsOnly("RaftBuilder", "RootContext", "RunningHost");
-        assertThat(MAIN.get(ROOT + ".internal.member.RaftMemberComponents").getDirectDependenciesToSelf())
+        assertThat(MAIN.get(ROOT + ".internal.assembly.member.RaftMemberComponents")
+                        .getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
                 .allMatch(
                         name -> name.matches(
                                 ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
-                                        + "(hosts\\.root\\.ReplicaPlacementCoordinator|member\\.MemberHandle.*|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
+                                        + "(hosts\\.root\\.ReplicaPlacementCoordinator|assembly\\.member\\.MemberHandle.*|(assembly\\.process|hosts|hosts\\.replicas)\\.[^.]*))"));
     }
 
     @Test
     void aGroupReachesProcessWideComponentsOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessComponents");
-        assertThat(pathsToTheHost("internal.version.ClusterMinimumVersionRaiser"))
+        assertThat(pathsToTheHost("internal.requests.version.ClusterMinimumVersionRaiser"))
                 .contains("ClusterMinimumVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.lab;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
@@ -11,7 +12,7 @@ import java.util.List;
 
 /**
  * The order of a module's internal packages. Each may use those before it, and the API without its entry points. Other
- * modules may use none of them, unless they are friends.
+ * modules may use none of them, unless they are friends. A subpackage has its parent's position, and is part of no cycle.
  *
  * @param api the module's exported package; the internal ones are below its subpackage {@code internal}
  * @param friends the other packages or classes that may use the internal ones, such as those of modules to which they are exported
@@ -64,50 +65,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "Inspector",
                         "TlsFiles",
                         "TlsManagers"),
-                List.of(
-                        "base",
-                        "bytes",
-                        "records",
-                        "extension",
-                        "world",
-                        "settings",
-                        "application",
-                        "future",
-                        "state",
-                        "effects.state",
-                        "checkpoint",
-                        "directory",
-                        "rpc",
-                        "local",
-                        "request",
-                        "version",
-                        "command",
-                        "effects.leader",
-                        "route",
-                        "read",
-                        "status",
-                        "tls",
-                        "identity",
-                        "membership",
-                        "backup",
-                        "verify",
-                        "client",
-                        "raftify",
-                        "member",
-                        "process",
-                        "hosts.catalogue",
-                        "hosts.directory",
-                        "hosts.status",
-                        "hosts.backup",
-                        "hosts.client",
-                        "hosts.planner",
-                        "hosts.members",
-                        "hosts.root",
-                        "hosts.replicas",
-                        "hosts.admin",
-                        "hosts",
-                        "inspect",
-                        "access"),
+                List.of("foundation", "state", "requests", "management", "assembly", "hosts", "inspect", "access"),
                 List.of(
                         root + ".effects",
                         root + ".commands.NodeDebugStateFetcher",
@@ -219,6 +177,10 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         DescribedPredicate.describe("they follow the order " + packages, this::allows)));
     }
 
+    ArchRule absenceOfCycles() {
+        return slices().matching(api + ".internal.(**)").should().beFreeOfCycles();
+    }
+
     private boolean allows(Dependency dependency) {
         JavaClass origin = dependency.getOriginClass();
         JavaClass target = dependency.getTargetClass().getBaseComponentType();
@@ -237,7 +199,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     }
 
     String packageOf(JavaClass internal) {
-        return internal.getPackageName().replace(api + ".internal.", "");
+        return internal.getPackageName().replace(api + ".internal.", "").split("\\.")[0];
     }
 
     private int position(JavaClass internal) {

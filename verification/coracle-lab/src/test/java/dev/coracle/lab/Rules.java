@@ -131,14 +131,14 @@ record Rules(String root) {
      */
     ArchRule nothingThatIsSimulatedTakesTimeChanceOrThreads() {
         List<String> outside = List.of(
-                root + ".internal.world.SystemClockSource",
-                root + ".internal.world.PlatformThreadWorkerFactory",
-                root + ".internal.world.DedicatedThreadWorker",
-                root + ".internal.future.RequestPromise",
-                root + ".internal.world.CallbackThreadPool",
-                root + ".internal.application.StateMachineInitialStateRegistry",
+                root + ".internal.foundation.world.SystemClockSource",
+                root + ".internal.foundation.world.PlatformThreadWorkerFactory",
+                root + ".internal.foundation.world.DedicatedThreadWorker",
+                root + ".internal.foundation.future.RequestPromise",
+                root + ".internal.foundation.world.CallbackThreadPool",
+                root + ".internal.foundation.application.StateMachineInitialStateRegistry",
                 // Only unit tests use its default timer. A member supplies its own.
-                root + ".internal.extension.DecidingStateMachine$Environment",
+                root + ".internal.foundation.extension.DecidingStateMachine$Environment",
                 // Only shards without a host draw IDs from this class. A simulated member supplies its own environment.
                 root + ".entities.internal.services.UnitTestShardEnvironment",
                 root + ".testkit.internal.base.Coroutine");
@@ -227,7 +227,7 @@ record Rules(String root) {
         String node = root + ".node.RaftNode";
         return noClasses()
                 .that()
-                .doNotHaveFullyQualifiedName(root + ".internal.member.RaftNodeRunner")
+                .doNotHaveFullyQualifiedName(root + ".internal.assembly.member.RaftNodeRunner")
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".sim.SimCluster")
                 .and()

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.InPlaceStateMachine;
-import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.checkpoint.InPlaceStateMachineLifecycle;
-import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.foundation.base.MemberLogger;
+import dev.coracle.internal.foundation.records.CodecSchema;
+import dev.coracle.internal.state.checkpoint.InPlaceStateMachineLifecycle;
 import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.SimulatedCluster;

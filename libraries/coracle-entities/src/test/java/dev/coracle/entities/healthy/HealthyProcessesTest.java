@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Member;
 import dev.coracle.RaftHost;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.io.BufferedReader;

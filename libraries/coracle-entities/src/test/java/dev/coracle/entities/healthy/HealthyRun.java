@@ -19,7 +19,7 @@ import dev.coracle.entities.healthy.Shop.CreditByMessage;
 import dev.coracle.entities.healthy.Shop.CreditByTimer;
 import dev.coracle.entities.healthy.Shop.Wallet;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

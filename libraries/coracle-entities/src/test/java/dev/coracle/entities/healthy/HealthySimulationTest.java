@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;

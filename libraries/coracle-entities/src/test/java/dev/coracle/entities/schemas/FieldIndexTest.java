@@ -22,7 +22,7 @@ import dev.coracle.entities.reads.Orders.Customer;
 import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
 import dev.coracle.entities.reads.Orders.Stored;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

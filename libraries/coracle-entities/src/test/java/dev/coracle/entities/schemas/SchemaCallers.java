@@ -17,7 +17,7 @@ import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.schemas.DataModel.Value;
 import dev.coracle.entities.schemas.RandomVersion.Role;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -23,7 +23,7 @@ import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.entities.internal.shard.UntaggedValues;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;

@@ -23,7 +23,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.schemas.SchemaChangesTest.One;
 import dev.coracle.entities.schemas.SchemaChangesTest.Tasks;
 import dev.coracle.entities.schemas.SchemaChangesTest.Two;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.internal.records.GenericTypeValueCodec;
+import dev.coracle.internal.foundation.records.GenericTypeValueCodec;
 import dev.coracle.testsupport.Mutations;
 import java.math.BigDecimal;
 import java.math.BigInteger;

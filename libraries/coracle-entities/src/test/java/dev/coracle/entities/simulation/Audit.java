@@ -8,7 +8,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardRequest;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.time.Duration;
 import java.time.Instant;

@@ -16,7 +16,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.AdminOperationListener;
 import dev.coracle.scenarios.operations.ApplicationRelease;
 import dev.coracle.scenarios.operations.ApplicationUnderTest;

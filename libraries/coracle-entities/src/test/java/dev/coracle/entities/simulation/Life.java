@@ -1,6 +1,6 @@
 package dev.coracle.entities.simulation;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.HashMap;
 import java.util.List;

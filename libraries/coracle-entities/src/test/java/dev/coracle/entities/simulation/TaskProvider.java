@@ -1,7 +1,7 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.TaskAttempt;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Random;

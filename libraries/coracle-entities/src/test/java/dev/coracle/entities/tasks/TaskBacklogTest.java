@@ -16,7 +16,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;

@@ -23,7 +23,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.tasks.Booking.Pay;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import org.jspecify.annotations.Nullable;
 
 /**

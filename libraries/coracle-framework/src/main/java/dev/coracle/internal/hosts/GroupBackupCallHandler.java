@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.backup.CatalogueRpcCodec;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
 import dev.coracle.internal.hosts.backup.ConsistentBackupSender;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.text.Phrase;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.settings.GroupTypeSettings;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.settings.GroupTypeSettings;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

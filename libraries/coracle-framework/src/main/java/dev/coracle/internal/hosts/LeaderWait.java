@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector.Answers;
 import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.coracle.internal.hosts.root.HostPlacementInfoCollector;
 import dev.coracle.internal.hosts.root.ReplicaMoveCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaMoveRequestHandler;
 import dev.coracle.internal.hosts.status.PlacementStatusCodec;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.CallKind;
 
 /** Handles the calls that report replica placement and that start, cancel or pause moves. */
 record PlacementCallHandler(

@@ -1,8 +1,10 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.records.CodecSchema;
+import dev.coracle.internal.foundation.settings.GroupTypeSettings;
+import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
@@ -10,9 +12,7 @@ import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaStartSettings;
-import dev.coracle.internal.records.CodecSchema;
-import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.coracle.internal.inspect;
 
-import static dev.coracle.internal.status.JsonFields.unsigned;
+import static dev.coracle.internal.management.status.JsonFields.unsigned;
 
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.state.EntryEnvelope;
-import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.status.JsonFields;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.management.status.JsonFields;
+import dev.coracle.internal.state.effects.EffectLogEntry;
+import dev.coracle.internal.state.machine.EntryEnvelope;
+import dev.coracle.internal.state.machine.LogFormat;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.TerminalText;
 import dev.coracle.raft.ConfChangeCodec;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.inspect;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.CodecSchemaFile;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.records.WriterSchema;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
-import dev.coracle.internal.records.WriterSchema;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.CodecSchemaFile;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.internal.tools.WalContents;

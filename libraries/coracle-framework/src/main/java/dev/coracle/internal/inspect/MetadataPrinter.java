@@ -1,16 +1,16 @@
 package dev.coracle.internal.inspect;
 
-import static dev.coracle.internal.status.JsonFields.unsigned;
+import static dev.coracle.internal.management.status.JsonFields.unsigned;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
-import dev.coracle.internal.state.SnapshotHeader;
-import dev.coracle.internal.status.JsonFields;
-import dev.coracle.internal.status.StatusJson;
+import dev.coracle.internal.management.status.JsonFields;
+import dev.coracle.internal.management.status.StatusJson;
+import dev.coracle.internal.state.checkpoint.CheckpointSnapshotStore;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.machine.SnapshotHeader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;

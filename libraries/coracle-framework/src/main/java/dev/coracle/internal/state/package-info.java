@@ -1,4 +1,8 @@
-/** The replicated state, its entries and snapshots, and the check that all members agree. */
+/**
+ * The second layer: what a member stores, in memory and in its data directory, and how log entries change it.
+ *
+ * <p>A class belongs here if it applies entries, or reads or writes their results. It never contacts another member.
+ */
 @NullMarked
 package dev.coracle.internal.state;
 

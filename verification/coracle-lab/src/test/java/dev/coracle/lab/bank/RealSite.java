@@ -3,7 +3,7 @@ package dev.coracle.lab.bank;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.scenarios.operations.TestClusterMachines;
 import dev.coracle.testsupport.Ports;

@@ -14,7 +14,7 @@ import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import java.lang.reflect.RecordComponent;

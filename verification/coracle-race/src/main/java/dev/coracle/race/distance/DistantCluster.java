@@ -12,7 +12,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.race.ConcurrentJobRunner;
 import dev.coracle.race.FreePortFinder;
 import dev.coracle.store.Store;

@@ -1,6 +1,6 @@
 package dev.coracle.scenarios.bank;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.BackupAttempt;
 import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;

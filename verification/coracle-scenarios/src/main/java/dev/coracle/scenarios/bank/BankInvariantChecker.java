@@ -6,7 +6,7 @@ import dev.coracle.effects.Event;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.effects.PendingTimer;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.AdminOperationListener;
 import dev.coracle.scenarios.operations.BackupAttempt;
 import dev.coracle.scenarios.operations.GroupLifecycleChange;

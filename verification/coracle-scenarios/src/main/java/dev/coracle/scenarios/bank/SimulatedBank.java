@@ -7,7 +7,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.operations.AdminOperationListener;
 import dev.coracle.scenarios.operations.ApplicationRelease;
 import dev.coracle.scenarios.operations.ApplicationUnderTest;

@@ -4,7 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

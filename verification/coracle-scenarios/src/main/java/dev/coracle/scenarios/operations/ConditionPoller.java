@@ -1,6 +1,6 @@
 package dev.coracle.scenarios.operations;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import java.io.IOException;

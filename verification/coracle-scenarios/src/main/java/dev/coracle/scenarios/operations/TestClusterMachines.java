@@ -3,7 +3,7 @@ package dev.coracle.scenarios.operations;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import java.nio.file.Path;
 import java.time.Duration;

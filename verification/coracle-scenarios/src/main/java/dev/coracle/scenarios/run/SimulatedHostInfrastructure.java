@@ -4,7 +4,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.scenarios.operations.TestClusterMachines;
 import dev.coracle.testkit.Fault;

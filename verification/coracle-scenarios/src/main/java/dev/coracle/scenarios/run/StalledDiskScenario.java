@@ -1,6 +1,6 @@
 package dev.coracle.scenarios.run;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.scenarios.run.StoreTestClientManager.User;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;

@@ -19,26 +19,26 @@ final class BankBugs {
             new Mutant(
                     "a release with other effects goes unnoticed",
                     RULE,
-                    "internal/effects/state/EffectDivergenceDetector.java",
+                    "internal/state/effects/EffectDivergenceDetector.java",
                     "if (!agrees) {",
                     "if (false) {"),
             MISSED_GROUP,
             new Mutant(
                     "a copy is not held",
                     RULE,
-                    "internal/effects/leader/EffectEnablementProposer.java",
+                    "internal/requests/effects/EffectEnablementProposer.java",
                     "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
                     "false"),
             new Mutant(
                     "a recovery forgets the skipped entries",
                     RULE,
-                    "internal/state/SkippedEntryMarkerFiles.java",
+                    "internal/state/machine/SkippedEntryMarkerFiles.java",
                     "entry.index() > commit",
                     "true"),
             new Mutant(
                     "a group takes a return before it has logged the receipt",
                     RULE,
-                    "internal/effects/leader/MessageAckFetcher.java",
+                    "internal/requests/effects/MessageAckFetcher.java",
                     "!state.hasPending(address)",
                     "true"));
 

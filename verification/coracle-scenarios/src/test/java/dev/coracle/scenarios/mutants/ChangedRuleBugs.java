@@ -6,19 +6,19 @@ import java.util.List;
 /** The bugs in the recording and checking of the commands' outcomes. */
 final class ChangedRuleBugs {
     private static final String RULE = "OUTCOMES_LAST";
-    private static final String RECORDER = "internal/request/OutcomeRecorder.java";
+    private static final String RECORDER = "internal/requests/retry/OutcomeRecorder.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(
                     "a refused command may be applied in a replay",
                     RULE,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "outcomes.add(entry, OutcomeRecord.REFUSED);",
                     ""),
             new Mutant(
                     "a snapshot covers unchecked outcomes",
                     RULE,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "return outcomes.awaitsRecord(metadata.index(), metadata.term());",
                     "return false;"),
             new Mutant("an idle leader records no outcomes", RULE, RECORDER, "appendOwnEntry(() -> {});", ""),

@@ -65,6 +65,6 @@ final class CheckpointBugs {
     private CheckpointBugs() {}
 
     private static Mutant bug(String name, Invariant broken, String file, String oldText, String newText) {
-        return new Mutant(name, broken.name(), "internal/checkpoint/" + file, oldText, newText);
+        return new Mutant(name, broken.name(), "internal/state/checkpoint/" + file, oldText, newText);
     }
 }

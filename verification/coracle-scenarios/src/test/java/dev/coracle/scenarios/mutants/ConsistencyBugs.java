@@ -9,19 +9,19 @@ final class ConsistencyBugs {
             new Mutant(
                     "an unfinished read has no deadline",
                     "EVERY_REQUEST_ENDS",
-                    "internal/command/UnfinishedReads.java",
+                    "internal/requests/command/UnfinishedReads.java",
                     "if (checking || reads.isEmpty()) {",
                     "if (true) {"),
             new Mutant(
                     "readAsync ignores its consistency",
                     "READS_ARE_FRESH",
-                    "internal/read/LocalReadService.java",
+                    "internal/requests/read/LocalReadService.java",
                     "request = requestFor(consistency);",
                     "request = requestFor(Consistency.STALE);"),
             new Mutant(
                     "a client's lease query is stale",
                     "READS_ARE_FRESH",
-                    "internal/command/CommandSender.java",
+                    "internal/requests/command/CommandSender.java",
                     "consistency == Consistency.STALE",
                     "consistency != Consistency.LINEARIZABLE"),
             new Mutant(
@@ -33,25 +33,25 @@ final class ConsistencyBugs {
             new Mutant(
                     "a client's lease query asks a majority",
                     "LEASES_SAVE_A_ROUND_TRIP",
-                    "internal/command/QueryTask.java",
+                    "internal/requests/command/QueryTask.java",
                     "? CallKind.LEASE_QUERY :",
                     "? CallKind.QUERY :"),
             new Mutant(
                     "a replaying member serves stale reads",
                     "ONLY_SETTLED_MEMBERS_SERVE",
-                    "internal/local/MembershipAndLeaderTracker.java",
+                    "internal/requests/local/MembershipAndLeaderTracker.java",
                     "node.hasReplayed() && replica.membership().configuration().contains(node.id())",
                     "true"),
             new Mutant(
                     "a stale query that has started is retried",
                     "STALE_QUERIES_START_ONCE",
-                    "internal/route/InFlightCall.java",
+                    "internal/requests/route/InFlightCall.java",
                     "return route.servesStaleQueries()",
                     "return false"),
             new Mutant(
                     "a new client needs a leader for stale queries",
                     "STALE_READS_NEED_NO_MAJORITY",
-                    "internal/client/ClusterLeaderLocator.java",
+                    "internal/management/client/ClusterLeaderLocator.java",
                     "cluster.onNoLeader(reply);",
                     ""),
             new Mutant(
@@ -63,7 +63,7 @@ final class ConsistencyBugs {
             new Mutant(
                     "a client stays with an isolated member",
                     "STALE_READS_FOLLOW_THE_MAJORITY",
-                    "internal/route/StaleReadLocator.java",
+                    "internal/requests/route/StaleReadLocator.java",
                     "if (last != null && last.keepsUp) {",
                     "if (last != null) {"),
             new Mutant(

@@ -15,13 +15,13 @@ final class FileStateBugs {
             new Mutant(
                     "a member takes no initial snapshot",
                     USED_STATE,
-                    "internal/member/RaftNodeRunner.java",
+                    "internal/assembly/member/RaftNodeRunner.java",
                     "return !settings.isHost() &&",
                     "return settings.isOnDisk() &&"),
             new Mutant(
                     "an interrupted first start is taken for a directory of an earlier release",
                     USED_STATE,
-                    "internal/member/RaftNodeRunner.java",
+                    "internal/assembly/member/RaftNodeRunner.java",
                     "marker.create();",
                     ""),
             new Mutant(
@@ -36,7 +36,7 @@ final class FileStateBugs {
             new Mutant(
                     "a state on disk takes no initial checkpoint",
                     RULE,
-                    "internal/member/RaftNodeRunner.java",
+                    "internal/assembly/member/RaftNodeRunner.java",
                     "!(settings.isOnDisk() && settings.deciding() != null)",
                     "!settings.isOnDisk()"),
             new Mutant(

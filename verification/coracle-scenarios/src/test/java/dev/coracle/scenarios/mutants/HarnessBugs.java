@@ -140,7 +140,7 @@ final class HarnessBugs {
             new Mutant(
                     "the file that says who the node is is not synced",
                     KEPT,
-                    "internal/directory/ClusterIdentityFile.java",
+                    "internal/state/directory/ClusterIdentityFile.java",
                     "                file.sync();\n",
                     ""),
             new Mutant(
@@ -164,7 +164,7 @@ final class HarnessBugs {
             new Mutant(
                     "a command is tried again whose fate is unknown",
                     ONCE,
-                    "internal/request/RetryingRequest.java",
+                    "internal/requests/retry/RetryingRequest.java",
                     "case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();",
                     "case UNKNOWN, TIMED_OUT -> !route.hasStopped();"),
             new Mutant(
@@ -204,13 +204,13 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot's members are those of the time at which it is written",
                     SAME,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "format.writeHead(head, out);",
                     "format.writeHead(new SnapshotHeader(membership.table(), head.sessions(), head.hash(), head.checkpoint()), out);"),
             new Mutant(
                     "a snapshot's members are not restored",
                     SAME,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "changed(metadata.index(), head.table(), metadata.confState());",
                     "changed(metadata.index(), membership.table(), metadata.confState());"),
             new Mutant(
@@ -222,31 +222,31 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot forgets the sessions",
                     ONCE,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "sessions.restore(head.sessions());",
                     "sessions.restore(ClientSessionTable.none());"),
             new Mutant(
                     "a session forgets that its command was skipped",
                     ONCE,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "sessions.refused(command, index);",
                     ""),
             new Mutant(
                     "a command of a session is applied each time that it comes",
                     ONCE,
-                    "internal/state/ClientSessionTable.java",
+                    "internal/state/machine/ClientSessionTable.java",
                     "if (answer != null && answer.sequence == sequence) {",
                     "if (answer != null && answer.size < -1) {"),
             new Mutant(
                     "a node with an emptied directory asks nobody whether its id is new",
                     WHO,
-                    "internal/identity/InitialMemberIdCheck.java",
+                    "internal/management/identity/InitialMemberIdCheck.java",
                     "needed = others.isEmpty() ? 0 : others.size() / 2 + 1;",
                     "needed = 0;"),
             new Mutant(
                     "a node answers for a directory that it does not know",
                     WHO,
-                    "internal/identity/MemberConnectionAdmission.java",
+                    "internal/management/identity/MemberConnectionAdmission.java",
                     "RemoteMemberIdentity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
                     "null;"),
             new Mutant(
@@ -264,7 +264,7 @@ final class HarnessBugs {
             new Mutant(
                     "a request whose connection broke was not sent",
                     ONCE,
-                    "internal/rpc/RpcClientUtils.java",
+                    "internal/requests/rpc/RpcClientUtils.java",
                     "if (!call.mayHaveArrived()) {",
                     "if (call.kind() == CallException.Kind.UNREACHABLE) {"),
             new Mutant(
@@ -306,43 +306,43 @@ final class HarnessBugs {
             new Mutant(
                     "an older version starts after the way back is closed",
                     VERSIONS,
-                    "internal/version/DataDirectoryDowngradeGuard.java",
+                    "internal/requests/version/DataDirectoryDowngradeGuard.java",
                     "if (!settings.version().covers(floor)) {",
                     "if (floor.level() < 0) {"),
             new Mutant(
                     "a joiner's version is not checked",
                     VERSIONS,
-                    "internal/version/DataDirectoryDowngradeGuard.java",
+                    "internal/requests/version/DataDirectoryDowngradeGuard.java",
                     "if (directory.member().dialect() != Dialect.NATIVE) {",
                     "if (floor.level() >= 0) {"),
             new Mutant(
                     "an id is given away twice",
                     WHO,
-                    "internal/state/MemberTable.java",
+                    "internal/state/machine/MemberTable.java",
                     "return new MemberTable(members, removed, nextId + 1, required, rehearsal);",
                     "return new MemberTable(members, removed, nextId, required, rehearsal);"),
             new Mutant(
                     "the id of a removed member is given to the next",
                     WHO,
-                    "internal/state/MemberTable.java",
+                    "internal/state/machine/MemberTable.java",
                     "        long next = nextId;\n",
                     "        long next = 1;\n"),
             new Mutant(
                     "nobody learns where members have moved",
                     COME_AND_GO,
-                    "internal/membership/PeerAddressRediscovery.java",
+                    "internal/management/membership/PeerAddressRediscovery.java",
                     "contacts.learnFromMember(member, address);",
                     ""),
             new Mutant(
                     "a voter goes although the others are no majority",
                     COME_AND_GO,
-                    "internal/membership/NewVoterQuorumCheck.java",
+                    "internal/management/membership/NewVoterQuorumCheck.java",
                     "return change.hasMajority(proven)",
                     "return change.hasMajority(change.voters())"),
             new Mutant(
                     "a joiner votes at once",
                     COME_AND_GO,
-                    "internal/membership/JoinTask.java",
+                    "internal/management/membership/JoinTask.java",
                     "ConfChangeType.ADD_LEARNER_NODE,",
                     "ConfChangeType.ADD_NODE,"),
             new Mutant(
@@ -360,19 +360,19 @@ final class HarnessBugs {
             new Mutant(
                     "an Error of a query stops the member",
                     SERVES,
-                    "internal/application/ApplicationCodeInvoker.java",
+                    "internal/foundation/application/ApplicationCodeInvoker.java",
                     "return code.apply(argument);\n        } catch (Throwable thrown) {",
                     "return code.apply(argument);\n        } catch (RuntimeException thrown) {"),
             new Mutant(
                     "a learner is promoted whatever it has stored",
                     COME_AND_GO,
-                    "internal/membership/NewVoterQuorumCheck.java",
+                    "internal/management/membership/NewVoterQuorumCheck.java",
                     "if (!laggingLearners.isEmpty()) {",
                     "if (laggingLearners.size() < 0) {"),
             new Mutant(
                     "a client's requests name no cluster",
                     WHO,
-                    "internal/route/InFlightCall.java",
+                    "internal/requests/route/InFlightCall.java",
                     "LeaderTaskSender.send(target.caller, target.clusterId,",
                     "LeaderTaskSender.send(target.caller, 0,"),
             new Mutant(
@@ -384,19 +384,19 @@ final class HarnessBugs {
             new Mutant(
                     "a member answers a call that is meant for another",
                     READS,
-                    "internal/rpc/ReceiverIdCheck.java",
+                    "internal/requests/rpc/ReceiverIdCheck.java",
                     "named == RawNode.NONE || named == ownId",
                     "true"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",
                     ONCE,
-                    "internal/request/RetryingRequest.java",
+                    "internal/requests/retry/RetryingRequest.java",
                     "earlier == null || refusedQuery ||",
                     "earlier == null || failure.kind() == Failure.Kind.COMMAND_REFUSED ||"),
             new Mutant(
                     "a founder that is listed alone derives the same cluster id again",
                     WHO,
-                    "internal/process/NewMemberInitializer.java",
+                    "internal/assembly/process/NewMemberInitializer.java",
                     "first.size() == 1 ? ClusterIds.founded(",
                     "first.isEmpty() ? ClusterIds.founded("),
             new Mutant(
@@ -408,49 +408,49 @@ final class HarnessBugs {
             new Mutant(
                     "a query that hangs is repeated at the next leader",
                     HARM,
-                    "internal/command/QueryTask.java",
+                    "internal/requests/command/QueryTask.java",
                     "Failure.Kind.COMMAND_REFUSED,",
                     "Failure.Kind.NOT_LEADER,"),
             new Mutant(
                     "a backup goes on although its first member hangs",
                     HARM,
-                    "internal/client/MemberAdminClient.java",
+                    "internal/management/client/MemberAdminClient.java",
                     "asked.add(member);",
                     ""),
             new Mutant(
                     "a verification pins on all members without a trial",
                     HARM,
-                    "internal/verify/ClusterStateVerifier.java",
+                    "internal/management/verify/ClusterStateVerifier.java",
                     "members.size() > 1",
                     "members.isEmpty()"),
             new Mutant(
                     "a member does not tell that it hangs while it pins its state",
                     HARM,
-                    "internal/state/SnapshotCaptureLock.java",
+                    "internal/state/machine/SnapshotCaptureLock.java",
                     "return pinning;",
                     "return false;"),
             new Mutant(
                     "a snapshot that throws stops the member",
                     HARM,
-                    "internal/state/ReplicatedState.java",
+                    "internal/state/machine/ReplicatedState.java",
                     "guard.pin(() -> RecordCodecScope.call(records, () -> stubs.pin(metadata.index(), required())))",
                     "stubs.pin(metadata.index(), required())"),
             new Mutant(
                     "callers of another kind are admitted",
                     WHO,
-                    "internal/identity/MemberConnectionAdmission.java",
+                    "internal/management/identity/MemberConnectionAdmission.java",
                     "ApplicationKindCompatibility.match(ownKind, clusterKind)",
                     "ApplicationKindCompatibility.match(ApplicationKindCompatibility.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
-                    "internal/identity/CopiedDirectoryDetector.java",
+                    "internal/management/identity/CopiedDirectoryDetector.java",
                     "!NodeStartHistory.mayInclude(starts, last.start)",
                     "starts.isEmpty()"),
             new Mutant(
                     "a clone is let in beside its original",
                     COPIED,
-                    "internal/identity/CopiedDirectoryDetector.java",
+                    "internal/management/identity/CopiedDirectoryDetector.java",
                     "if (contacts.isReachableElsewhere(caller.node(), caller.address())) {",
                     "if (caller.node() == 0) {"),
             new Mutant(
@@ -465,7 +465,7 @@ final class HarnessBugs {
             new Mutant(
                     "one of two voters is removed in one step",
                     COME_AND_GO,
-                    "internal/membership/MembershipChangeRunner.java",
+                    "internal/management/membership/MembershipChangeRunner.java",
                     "if (removedVoters(change) == 0",
                     "if (removedVoters(change) >= 0"),
             new Mutant(
@@ -477,7 +477,7 @@ final class HarnessBugs {
             new Mutant(
                     "who was removed is forgotten with the next change",
                     WHO,
-                    "internal/state/MemberTable.java",
+                    "internal/state/machine/MemberTable.java",
                     "        gone.addAll(removed);\n",
                     ""));
 

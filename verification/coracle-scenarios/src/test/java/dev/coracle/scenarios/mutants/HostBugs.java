@@ -9,7 +9,7 @@ final class HostBugs {
             new Mutant(
                     "a stopping leader looks for a successor only once",
                     "RUNNING_APPLICATIONS_LEAD",
-                    "internal/member/RunningLeaderPreference.java",
+                    "internal/assembly/member/RunningLeaderPreference.java",
                     "!retryScheduled.getAndSet(true)",
                     "retryScheduled.get()"),
             new Mutant(
@@ -39,7 +39,7 @@ final class HostBugs {
             new Mutant(
                     "a full disk stops a host that records its members",
                     "FULL_DISKS_WAIT",
-                    "internal/membership/MembershipFileWriter.java",
+                    "internal/management/membership/MembershipFileWriter.java",
                     "directory.isFull() &&",
                     "!directory.isFull() &&"),
             new Mutant(
@@ -69,13 +69,13 @@ final class HostBugs {
             new Mutant(
                     "a replaced host is removed before its groups have dropped it",
                     "CERTAINTY",
-                    "internal/membership/RemoveMemberTask.java",
+                    "internal/management/membership/RemoveMemberTask.java",
                     "local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);\n            } else if (lastVoter)",
                     "reply.done(VoidResult.DONE);\n            } else if (lastVoter)"),
             new Mutant(
                     "a host may stop whatever the others do",
                     "MAINTENANCE_KEEPS_MAJORITY",
-                    "internal/status/QuorumAnalysis.java",
+                    "internal/management/status/QuorumAnalysis.java",
                     "if (enough && leaderAgrees) {",
                     "if (enough || leaderAgrees || id > 0) {"),
             new Mutant(

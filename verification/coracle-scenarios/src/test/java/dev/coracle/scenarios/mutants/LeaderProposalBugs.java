@@ -7,7 +7,7 @@ import java.util.List;
 final class LeaderProposalBugs {
     private static final String ORDER = "OWN_PROPOSALS_IN_ORDER";
     private static final String APPENDER = "node/internal/propose/ProposalAppender.java";
-    private static final String PROPOSER = "internal/command/LeaderProposer.java";
+    private static final String PROPOSER = "internal/requests/command/LeaderProposer.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(

@@ -6,7 +6,7 @@ import java.util.List;
 /** Planted bugs in the choice of a leader. Each names the promise that must detect it. */
 final class LeadershipBugs {
     private static final String HANDOVER = "node/internal/leadership/LeaderHandover.java";
-    private static final String PRIORITIES = "internal/member/PriorityHandover.java";
+    private static final String PRIORITIES = "internal/assembly/member/PriorityHandover.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(
@@ -30,13 +30,13 @@ final class LeadershipBugs {
             new Mutant(
                     "a handover that leaves no leader is repeated immediately",
                     "LEADERSHIP_SETTLES",
-                    "internal/request/SuccessorFinder.java",
+                    "internal/requests/retry/SuccessorFinder.java",
                     " || isBackingOff()",
                     ""),
             new Mutant(
                     "a voter does not report its priority",
                     "PREFERRED_LEADS",
-                    "internal/member/GroupRpcDispatcher.java",
+                    "internal/assembly/member/GroupRpcDispatcher.java",
                     "Long.MIN_VALUE : priority",
                     "Long.MIN_VALUE : 0"),
             new Mutant(
@@ -48,13 +48,13 @@ final class LeadershipBugs {
             new Mutant(
                     "a stopping leader hands over to the first voter that responds",
                     "PREFERRED_SUCCEEDS",
-                    "internal/request/SuccessorFinder.java",
+                    "internal/requests/retry/SuccessorFinder.java",
                     "next.priority > best.priority ? next : best",
                     "best"),
             new Mutant(
                     "the target of a transfer does not learn that an operator chose it",
                     "TRANSFER_HOLDS",
-                    "internal/membership/TransferLeadershipTask.java",
+                    "internal/management/membership/TransferLeadershipTask.java",
                     "address == null",
                     "address != null"),
             new Mutant(

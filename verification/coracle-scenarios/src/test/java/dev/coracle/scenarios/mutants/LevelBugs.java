@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The bugs in the raise to level 11, and in that level's deletions. */
 final class LevelBugs {
-    private static final String RAISER = "internal/version/ClusterMinimumVersionRaiser.java";
+    private static final String RAISER = "internal/requests/version/ClusterMinimumVersionRaiser.java";
 
     static final List<Mutant> RAISE = List.of(
             new Mutant(
@@ -17,33 +17,33 @@ final class LevelBugs {
             new Mutant(
                     "a rollback keeps the time of the rollback window",
                     "VERSIONS_SUFFICE",
-                    "internal/directory/DataDirectory.java",
+                    "internal/state/directory/DataDirectory.java",
                     "Long.toHexString(ids.get(ids.size() - 2))",
                     "\"[0-9a-f]+\""),
             new Mutant(
                     "a restart resets the rollback window",
                     "VERSIONS_SUFFICE",
-                    "internal/version/RollbackWindow.java",
+                    "internal/requests/version/RollbackWindow.java",
                     "earlierMillis = directory.runMillis();",
                     ""),
             new Mutant(
                     "a founder ignores the levels of the others",
                     "VERSIONS_SUFFICE",
-                    "internal/process/MemberStarter.java",
+                    "internal/assembly/process/MemberStarter.java",
                     "check.lowestLevel()",
                     "level"));
 
     static final List<Mutant> DELETION = List.of(new Mutant(
             "a deletion in doubt returns the pending messages",
             "MESSAGES_APPLY_ONCE",
-            "internal/effects/leader/MessageRecipientIdRecorder.java",
+            "internal/requests/effects/MessageRecipientIdRecorder.java",
             "catalogue.isInDoubt(binding.group())",
             "false"));
 
     static final List<Mutant> LATE_DELETION = List.of(new Mutant(
             "a group reopens without cancelling its deletion",
             "MESSAGES_APPLY_ONCE",
-            "internal/effects/leader/GroupDeletionFence.java",
+            "internal/requests/effects/GroupDeletionFence.java",
             "clusterId && proposals.isAtLevel11()",
             "clusterId && false"));
 

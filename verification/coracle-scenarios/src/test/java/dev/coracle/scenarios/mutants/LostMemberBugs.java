@@ -5,14 +5,14 @@ import java.util.List;
 
 /** Planted bugs in the automatic removal of lost members. Each names the promise that must detect it. */
 final class LostMemberBugs {
-    private static final String REMOVER = "internal/membership/LostMemberRemover.java";
+    private static final String REMOVER = "internal/management/membership/LostMemberRemover.java";
     private static final String GUARD = "internal/hosts/root/AutomaticRemovalGuard.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(
                     "a member that only followers reach is removed",
                     "REACHABLE_STAYS",
-                    "internal/membership/ReachabilityProbe.java",
+                    "internal/management/membership/ReachabilityProbe.java",
                     "ask(id, unreached, survey)",
                     "ask(id, List.of(), survey)"),
             new Mutant(

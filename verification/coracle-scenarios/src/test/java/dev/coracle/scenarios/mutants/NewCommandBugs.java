@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The bugs in the leader's refusal of commands that a member cannot decode. */
 final class NewCommandBugs {
-    private static final String GATE = "internal/request/CommandSchemaGate.java";
+    private static final String GATE = "internal/requests/retry/CommandSchemaGate.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(
@@ -17,7 +17,7 @@ final class NewCommandBugs {
             new Mutant(
                     "a new enum constant counts as decodable",
                     "VERSIONS_SUFFICE",
-                    "internal/records/ForeignDecoder.java",
+                    "internal/foundation/records/ForeignDecoder.java",
                     "schema.types()), true)",
                     "schema.types()), false)"),
             new Mutant(

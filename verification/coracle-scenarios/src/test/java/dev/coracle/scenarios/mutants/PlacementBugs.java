@@ -57,13 +57,13 @@ final class PlacementBugs {
             new Mutant(
                     "source and target both vote",
                     "ZONES_ARE_DISPENSABLE",
-                    "internal/membership/ChangeMembersTask.java",
+                    "internal/management/membership/ChangeMembersTask.java",
                     "if (yielding != RawNode.NONE) {",
                     "if (yielding < RawNode.NONE) {"),
             new Mutant(
                     "a new host is ready while copies are missing",
                     "MAINTENANCE_KEEPS_MAJORITY",
-                    "internal/membership/LogBasedMembershipProtocol.java",
+                    "internal/management/membership/LogBasedMembershipProtocol.java",
                     "directory.setAwaitsCopies(host && !learner);",
                     ""),
             new Mutant(
@@ -93,7 +93,7 @@ final class PlacementBugs {
             new Mutant(
                     "the messages to a group that does not exist are dropped",
                     "CREATED_GROUPS_KEEP_ALL",
-                    "internal/effects/state/EffectEntryApplier.java",
+                    "internal/state/effects/EffectEntryApplier.java",
                     "if (!message.isReturn()) {",
                     "if (message.isReturn()) {"));
 

@@ -12,13 +12,13 @@ final class PodBugs {
             new Mutant(
                     "a silent founder counts as empty",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/ClusterDiscoveryResponses.java",
+                    "internal/management/identity/ClusterDiscoveryResponses.java",
                     "return unknown.reason();",
                     "return \"\";"),
             new Mutant(
                     "an empty directory takes the id of the founder at its address",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/BootstrapDiscovery.java",
+                    "internal/management/identity/BootstrapDiscovery.java",
                     "if (member.founders().contains(self)) {\n                return found(member.clusterId(), member.founders(), member.foundingLevel());",
                     "if (member.founders().stream().anyMatch(first -> first.address().equals(self.address()))) {"
                             + " return found(member.clusterId(), member.founders().stream()"
@@ -26,25 +26,25 @@ final class PodBugs {
             new Mutant(
                     "empty founders ignore the calls of later pods",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/BootstrapProbeResponder.java",
+                    "internal/management/identity/BootstrapProbeResponder.java",
                     "suspect(caller.address());",
                     ""),
             new Mutant(
                     "nobody calls the addresses of removed founders",
                     "CLUSTERS_APART",
-                    "internal/process/ServerProcessComponents.java",
+                    "internal/assembly/process/ServerProcessComponents.java",
                     "vacantAddresses.start(timing);",
                     ""),
             new Mutant(
                     "a late call does not stop a second cluster",
                     "CLUSTERS_APART",
-                    "internal/identity/DuplicateClusterDetector.java",
+                    "internal/management/identity/DuplicateClusterDetector.java",
                     "probe(caller);",
                     ""),
             new Mutant(
                     "a removed founder forgets its cluster",
                     "RECOVERY",
-                    "internal/identity/ClusterDiscoveryResponses.java",
+                    "internal/management/identity/ClusterDiscoveryResponses.java",
                     "|| each.getValue().clusterId() == formerCluster",
                     ""));
 

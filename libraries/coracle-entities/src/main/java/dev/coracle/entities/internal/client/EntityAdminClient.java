@@ -13,7 +13,7 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

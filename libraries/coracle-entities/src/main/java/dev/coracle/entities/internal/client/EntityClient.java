@@ -16,7 +16,7 @@ import dev.coracle.entities.internal.schema.RecordBytecode;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.schema.VersionedCodec;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

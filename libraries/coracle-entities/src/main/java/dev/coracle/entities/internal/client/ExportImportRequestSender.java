@@ -9,7 +9,7 @@ import dev.coracle.entities.internal.format.ExportImportRequest.Step;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

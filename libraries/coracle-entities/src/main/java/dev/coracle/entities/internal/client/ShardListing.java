@@ -5,7 +5,7 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.ShardRowPage;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.internal.format.MigrationProgress;
 import dev.coracle.entities.internal.format.ShardRequest;
-import dev.coracle.internal.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;

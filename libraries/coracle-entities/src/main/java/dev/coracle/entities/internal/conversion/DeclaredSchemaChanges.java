@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import dev.coracle.entities.SchemaRevision;
-import dev.coracle.internal.records.GenericTypeValueCodec;
+import dev.coracle.internal.foundation.records.GenericTypeValueCodec;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.internal.records.GenericValueCodec;
+import dev.coracle.internal.foundation.records.GenericValueCodec;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

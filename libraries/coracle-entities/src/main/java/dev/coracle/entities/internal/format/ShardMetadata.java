@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.extension.DecidingStateMachine.StoredWork;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.StoredWork;
 import java.util.Objects;
 
 /**

@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;

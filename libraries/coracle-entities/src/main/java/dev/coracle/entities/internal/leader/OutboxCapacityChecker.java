@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 
 /**
  * Checks whether a shard has capacity for a command's events and messages. A command that produces neither always fits.

@@ -11,7 +11,7 @@ import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
-import dev.coracle.internal.extension.DecidingStateMachine.Environment;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Environment;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -4,8 +4,8 @@ import static dev.coracle.entities.internal.leader.ScanCapacity.MAX_ACTIVE;
 
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.internal.command.EntityReadCounters;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
+import dev.coracle.internal.requests.command.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -18,7 +18,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import dev.coracle.internal.extension.DecidingStateMachine.Turn;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Turn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

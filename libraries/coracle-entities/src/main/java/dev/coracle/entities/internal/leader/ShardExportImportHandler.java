@@ -14,7 +14,7 @@ import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import dev.coracle.internal.extension.DecidingStateMachine.Turn;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Turn;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -16,7 +16,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import dev.coracle.internal.extension.DecidingStateMachine.Turn;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Turn;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;

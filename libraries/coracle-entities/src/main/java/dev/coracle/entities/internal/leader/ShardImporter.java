@@ -18,7 +18,7 @@ import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import dev.coracle.internal.extension.DecidingStateMachine.Turn;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Turn;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -4,7 +4,7 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ChangePoll;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

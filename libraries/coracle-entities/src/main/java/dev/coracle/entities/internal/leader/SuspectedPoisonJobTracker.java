@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.ShardMetadata;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

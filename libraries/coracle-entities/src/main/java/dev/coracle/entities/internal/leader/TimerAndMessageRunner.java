@@ -9,7 +9,7 @@ import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -14,7 +14,7 @@ import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

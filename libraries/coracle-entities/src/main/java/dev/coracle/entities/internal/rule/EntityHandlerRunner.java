@@ -18,7 +18,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import dev.coracle.node.text.LogText;
 import java.util.Optional;
 import java.util.UUID;

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.Codec;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
-import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
+import dev.coracle.internal.foundation.extension.SchemaRecordingStateMachine.SchemaStore;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.internal.records.GenericTypeValueCodec;
+import dev.coracle.internal.foundation.records.GenericTypeValueCodec;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
+import dev.coracle.internal.foundation.extension.SchemaRecordingStateMachine.SchemaStore;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

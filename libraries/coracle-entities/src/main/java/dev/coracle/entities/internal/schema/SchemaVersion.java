@@ -12,7 +12,7 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.internal.records.WrappedRecordCodecs;
+import dev.coracle.internal.foundation.records.WrappedRecordCodecs;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.services;
 
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

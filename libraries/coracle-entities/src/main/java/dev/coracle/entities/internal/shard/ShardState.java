@@ -29,7 +29,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import dev.coracle.raft.Check;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -11,7 +11,7 @@ import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.rows.RecentRowCache;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
-import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.local.GroupAddressBook;
+import dev.coracle.internal.state.directory.ClusterIds;
 import java.util.SplittableRandom;
 
 /** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */

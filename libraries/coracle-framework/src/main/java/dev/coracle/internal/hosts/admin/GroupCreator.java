@@ -1,8 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
@@ -13,8 +12,9 @@ import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.requests.command.AwaitLeaderTask;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;

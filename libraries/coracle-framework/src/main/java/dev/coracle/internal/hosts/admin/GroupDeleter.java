@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.DeletionReport;
-import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.state.effects.MessagePayload;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.requests.retry.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.Iterator;

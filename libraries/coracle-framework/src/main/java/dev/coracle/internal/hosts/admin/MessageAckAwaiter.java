@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.effects.leader.EffectQueryTask;
-import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.hosts.admin.GroupLeaderTaskSender.Request;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.requests.effects.EffectQueryTask;
+import dev.coracle.internal.requests.effects.OutboxAdminTask;
+import dev.coracle.internal.requests.retry.LeaderTask;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.GapReport;
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.effects.leader.EffectQueryTask;
-import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.requests.effects.EffectQueryTask;
+import dev.coracle.internal.state.effects.MessagePayload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

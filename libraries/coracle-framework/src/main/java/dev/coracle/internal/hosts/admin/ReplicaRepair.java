@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.management.membership.RemoveMemberTask;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;

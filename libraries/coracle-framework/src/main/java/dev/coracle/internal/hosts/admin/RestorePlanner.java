@@ -1,8 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;
@@ -15,6 +14,7 @@ import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.state.directory.ClusterIds;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
@@ -8,7 +9,6 @@ import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.world.World;
 import dev.coracle.raft.EntryId;
 import java.util.Map;
 import java.util.Optional;

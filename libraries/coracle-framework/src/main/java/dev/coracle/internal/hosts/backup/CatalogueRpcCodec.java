@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 
 /** Encodes the request for the catalogue of groups, and its response. Both have a fixed byte that release 10 also sends. */

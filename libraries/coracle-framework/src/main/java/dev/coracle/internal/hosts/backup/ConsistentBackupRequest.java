@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.backup.BackupHeader;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.management.backup.BackupHeader;
 import java.util.stream.Stream;
 
 /**

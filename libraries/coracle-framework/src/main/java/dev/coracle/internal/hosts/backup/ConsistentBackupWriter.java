@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.management.backup.GroupBackupFormat;
+import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;

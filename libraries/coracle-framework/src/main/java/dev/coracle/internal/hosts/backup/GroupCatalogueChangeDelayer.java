@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

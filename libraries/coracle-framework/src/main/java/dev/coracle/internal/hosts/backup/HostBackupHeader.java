@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.bytes.Checksums;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.Checksums;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.management.backup.GroupBackupFormat;
 import dev.coracle.node.StorageException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.catalogue;
 
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Create;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Delete;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;

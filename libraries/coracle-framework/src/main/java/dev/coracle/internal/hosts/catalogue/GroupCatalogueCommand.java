@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.catalogue;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.extension.LeveledCodec;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.extension.LeveledCodec;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.catalogue;
 
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**

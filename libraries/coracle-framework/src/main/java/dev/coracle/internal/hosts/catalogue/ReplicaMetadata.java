@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.catalogue;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 
 /**
  * One replica that the cluster's catalogue of groups has placed on a host.

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.catalogue;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 
 /**
  * Identifies the replica whose log a restored or recovered group starts from. If that log is missing, the replica must

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.records.ClientSchema;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.records.ClientSchema;
 import org.jspecify.annotations.Nullable;
 
 /**

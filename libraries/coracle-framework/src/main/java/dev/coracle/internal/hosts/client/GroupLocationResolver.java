@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.client.ClientClusterMembershipTracker;
-import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.client.ClientLeaderSearch;
-import dev.coracle.internal.route.MonitoredPeer;
-import dev.coracle.internal.route.MonitoredPeerRegistry;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.management.client.ClientLeaderSearch;
+import dev.coracle.internal.requests.route.MonitoredPeer;
+import dev.coracle.internal.requests.route.MonitoredPeerRegistry;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.io.IOException;

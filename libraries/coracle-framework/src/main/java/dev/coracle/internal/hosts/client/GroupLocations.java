@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.CallKind;
 import java.util.ArrayList;
 import java.util.List;
 

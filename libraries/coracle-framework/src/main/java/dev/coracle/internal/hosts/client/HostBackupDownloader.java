@@ -1,18 +1,18 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.hosts.backup.BackupGroupFilter;
 import dev.coracle.internal.hosts.backup.BackupSourceClient;
 import dev.coracle.internal.hosts.backup.CatalogueRpcCodec;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
 import dev.coracle.internal.hosts.backup.ConsistentBackupWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.management.backup.SnapshotDownloadStream;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.management.client.MemberAdminClient;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;

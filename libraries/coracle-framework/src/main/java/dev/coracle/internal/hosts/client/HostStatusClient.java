@@ -2,14 +2,14 @@ package dev.coracle.internal.hosts.client;
 
 import dev.coracle.HostStatus;
 import dev.coracle.StopCheck;
-import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.foundation.base.AddressValidator;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.hosts.status.HostStopEvaluator;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.status.SafeStopEvaluator;
+import dev.coracle.internal.management.client.MemberAdminClient;
+import dev.coracle.internal.management.status.SafeStopEvaluator;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.util.concurrent.CompletableFuture;
 
 /** An operator's requests that need the status of the hosts' groups. Thread-safe. */

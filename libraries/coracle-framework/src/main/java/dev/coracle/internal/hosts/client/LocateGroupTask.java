@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.LeaderTaskWithoutResult;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
+import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 

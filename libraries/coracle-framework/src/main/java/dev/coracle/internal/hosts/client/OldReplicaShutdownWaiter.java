@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.management.backup.SnapshotDownloadStream;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.management.client.MemberAdminClient;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.client;
 
 import dev.coracle.GroupRecovery;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.LastEventIdFinder;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.state.effects.LastEventIdFinder;
 import dev.coracle.raft.EntryId;
 import java.util.Optional;
 

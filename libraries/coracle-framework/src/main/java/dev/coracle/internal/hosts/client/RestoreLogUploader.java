@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.codec.internal.EtcdCodec;
-import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.backup.RestoredLogSummary;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
-import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.internal.management.backup.GroupBackupFormat;
+import dev.coracle.internal.management.backup.RestoredLogSummary;
+import dev.coracle.internal.state.machine.SnapshotHeader;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.ByteArrayInputStream;

@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.RestoredTerms;
-import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.management.backup.RestoredTerms;
+import dev.coracle.internal.management.backup.SnapshotDownloadStream;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.management.client.MemberAdminClient;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.client.ClientClusterMembershipTracker;
-import dev.coracle.internal.client.ClientRouting;
-import dev.coracle.internal.request.RequestRetryQueue;
-import dev.coracle.internal.route.LeaderLocator;
-import dev.coracle.internal.route.MonitoredPeerRegistry;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.management.client.ClientRouting;
+import dev.coracle.internal.requests.retry.RequestRetryQueue;
+import dev.coracle.internal.requests.route.LeaderLocator;
+import dev.coracle.internal.requests.route.MonitoredPeerRegistry;
 import java.util.function.Function;
 
 /** Routes a client to the key-value store, whether it runs on plain members or as a group on hosts. */

@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.client.ClientClusterMembershipTracker;
-import dev.coracle.internal.records.ClientSchema;
-import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.route.LeaderLocator;
-import dev.coracle.internal.route.RequestDestination;
-import dev.coracle.internal.route.RequestTargetMember;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.records.ClientSchema;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.requests.route.LeaderLocator;
+import dev.coracle.internal.requests.route.RequestDestination;
+import dev.coracle.internal.requests.route.RequestTargetMember;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.base.ProtocolErrorPhrase;
-import dev.coracle.internal.client.ClientClusterMembershipTracker;
-import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.directory;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.SchemaFileIo;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.DataDirectory;
+import dev.coracle.internal.state.directory.SchemaFileIo;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;

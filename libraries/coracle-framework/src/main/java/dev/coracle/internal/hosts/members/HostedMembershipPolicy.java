@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.MembershipChangePolicy;
-import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.MembershipChangePolicy;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.member.ProcessWideServices;
-import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.assembly.member.ProcessWideServices;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.members;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
-import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

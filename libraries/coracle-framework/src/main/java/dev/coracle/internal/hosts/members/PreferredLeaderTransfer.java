@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.membership.TransferLeadershipTask;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.management.membership.TransferLeadershipTask;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;

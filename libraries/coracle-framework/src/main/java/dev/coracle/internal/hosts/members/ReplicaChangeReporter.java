@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Dropped;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Settle;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.CoracleLogFormat;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.command.ProposeTask;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.state.machine.CoracleLogFormat;
 import dev.coracle.node.Reply;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 
 /**
  * A replica move that failed and was undone.

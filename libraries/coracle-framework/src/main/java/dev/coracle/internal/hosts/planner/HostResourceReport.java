@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;

@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;

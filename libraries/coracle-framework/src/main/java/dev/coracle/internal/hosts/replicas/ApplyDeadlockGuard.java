@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.foundation.future.CallbackDispatcher;
+import dev.coracle.internal.state.machine.RunningCommandTracker;
 
 /** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyDeadlockGuard {

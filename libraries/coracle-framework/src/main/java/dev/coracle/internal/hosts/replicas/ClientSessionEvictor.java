@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.state.machine.ClientSessionTable;
+import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.Set;

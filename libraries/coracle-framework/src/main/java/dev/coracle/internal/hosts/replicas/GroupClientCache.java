@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.requests.retry.PendingRequestTracker;
+import dev.coracle.internal.requests.version.CommandVersionGate;
 
 /**
  * The components with which a host sends requests to one group as a client.

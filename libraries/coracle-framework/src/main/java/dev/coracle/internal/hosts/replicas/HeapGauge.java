@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
-import dev.coracle.internal.world.World;
 
 /**
  * Measures a host's heap usage. Only {@link #isFull} may be used to decide whether to refuse a replica, because the

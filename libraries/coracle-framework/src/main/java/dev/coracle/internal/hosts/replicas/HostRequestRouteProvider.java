@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Member;
-import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.RaftMemberComponents;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestEntryPoint;
+import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.foundation.future.RequestPromise;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.RequestEntryPoint;
 import org.jspecify.annotations.Nullable;
 
 /**

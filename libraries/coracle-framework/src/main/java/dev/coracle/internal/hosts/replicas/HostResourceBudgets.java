@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.settings.GroupResourceBudgets;
-import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
+import dev.coracle.internal.foundation.settings.GroupResourceBudgets;
+import dev.coracle.internal.foundation.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.SharedLimits;
 import dev.coracle.node.transport.ByteBudget;

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
@@ -8,10 +9,9 @@ import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
-import dev.coracle.internal.member.RaftMemberComponents;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.state.ReplicaSizeTracker;
-import dev.coracle.internal.status.IncomingSnapshotProgress;
+import dev.coracle.internal.management.status.IncomingSnapshotProgress;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.state.machine.ReplicaSizeTracker;
 import dev.coracle.node.NodeView;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.leader.CatalogueView;
-import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.CancelDeletes;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.requests.effects.CatalogueView;
+import dev.coracle.internal.requests.effects.MessageRecipientLookup;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import java.util.function.Function;
 import java.util.function.LongSupplier;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
-import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.requests.local.GroupAddressBook;
 import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.application.ApplicationCodeInvoker;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupRpcDispatcher;
-import dev.coracle.internal.member.MemberHandle;
-import dev.coracle.internal.request.LeaderTaskCodec;
-import dev.coracle.internal.request.SerializationWorkQueue;
-import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.assembly.member.GroupRpcDispatcher;
+import dev.coracle.internal.assembly.member.MemberHandle;
+import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.retry.LeaderTaskCodec;
+import dev.coracle.internal.requests.retry.SerializationWorkQueue;
+import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.foundation.settings.GroupTypeSettings;
+import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import java.util.function.Supplier;
 
 /**

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.GroupStatus;
 import dev.coracle.Usage;
-import dev.coracle.internal.status.ReplicaReport;
-import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.management.status.WarningClassifier;
 import java.util.List;
 
 /**

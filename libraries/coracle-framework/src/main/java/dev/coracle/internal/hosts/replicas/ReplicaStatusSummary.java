@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.GroupCounts;
 import dev.coracle.Usage;
-import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.internal.management.status.WarningClassifier;
 import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.Comparator;

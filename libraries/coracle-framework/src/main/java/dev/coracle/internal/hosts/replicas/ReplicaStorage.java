@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
-import dev.coracle.internal.directory.CodecSchemaFile;
-import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
-import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.InitialSnapshotMarkerFile;
-import dev.coracle.internal.local.MemberStores;
-import dev.coracle.internal.state.SkippedEntryMarkerFiles;
+import dev.coracle.internal.requests.local.GroupStorage;
+import dev.coracle.internal.requests.local.InitialSnapshotMarkerFile;
+import dev.coracle.internal.requests.local.MemberStores;
+import dev.coracle.internal.state.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.state.directory.CodecSchemaFile;
+import dev.coracle.internal.state.effects.ChecksumVerificationProgressFile;
+import dev.coracle.internal.state.machine.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 

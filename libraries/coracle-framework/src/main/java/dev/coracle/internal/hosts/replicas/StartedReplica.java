@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.requests.local.MemberLifecycle;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

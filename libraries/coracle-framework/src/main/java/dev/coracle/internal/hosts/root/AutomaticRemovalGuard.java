@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.status.QuorumAnalysis;
+import dev.coracle.internal.management.status.QuorumAnalysis;
+import dev.coracle.internal.requests.local.GroupAddressBook;
+import dev.coracle.internal.state.machine.Membership;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

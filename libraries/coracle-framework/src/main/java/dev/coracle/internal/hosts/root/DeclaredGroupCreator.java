@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.assembly.member.MemberResources;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
-import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.requests.command.CommandSender;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import java.util.concurrent.atomic.AtomicBoolean;

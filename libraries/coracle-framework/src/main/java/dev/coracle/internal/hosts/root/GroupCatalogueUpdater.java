@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.backup.GroupCatalogueChangeDelayer;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.command.CommandSender;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

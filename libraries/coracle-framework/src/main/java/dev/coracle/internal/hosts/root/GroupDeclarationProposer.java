@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.command.CommandSender;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
+import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.requests.local.GroupAddressBook;
+import dev.coracle.internal.state.machine.MemberTable;
+import dev.coracle.internal.state.machine.Membership;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

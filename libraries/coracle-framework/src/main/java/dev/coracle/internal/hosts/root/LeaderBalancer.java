@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.assembly.member.ProcessWideServices;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.LeaderRebalanceResultCollector;
-import dev.coracle.internal.member.ProcessWideServices;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.GroupNames;
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.GroupNames;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;

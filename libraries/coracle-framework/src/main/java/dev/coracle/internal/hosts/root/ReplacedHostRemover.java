@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.management.membership.RemoveMemberTask;
+import dev.coracle.internal.requests.retry.LeaderRequestRouter;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.util.concurrent.CompletableFuture;

@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.assembly.member.MemberResources;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.status.ReplicaReport;
-import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.management.status.WarningClassifier;
+import dev.coracle.internal.requests.local.GroupAddressBook;
+import dev.coracle.internal.state.directory.ClusterIdentityFile;
+import dev.coracle.internal.state.directory.DataDirectory;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;

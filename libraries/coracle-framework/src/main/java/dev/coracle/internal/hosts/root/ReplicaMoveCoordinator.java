@@ -1,9 +1,10 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Dropped;
@@ -13,10 +14,9 @@ import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.planner.PlacementStatusBuilder;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.command.CommandSender;
+import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.ArrayList;

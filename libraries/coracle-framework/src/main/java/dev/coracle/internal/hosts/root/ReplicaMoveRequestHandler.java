@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
@@ -11,7 +11,7 @@ import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.requests.command.CommandSender;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.function.BiConsumer;

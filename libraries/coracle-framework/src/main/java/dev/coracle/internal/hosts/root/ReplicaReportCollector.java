@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.root;
 
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.status.ReplicaReport;
-import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.requests.local.GroupAddressBook;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

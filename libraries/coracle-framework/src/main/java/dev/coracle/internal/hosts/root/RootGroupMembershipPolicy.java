@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
-import dev.coracle.internal.membership.ReservedIdMembershipPolicy;
-import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.management.membership.ReservedIdMembershipPolicy;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.PendingRequestTracker;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;

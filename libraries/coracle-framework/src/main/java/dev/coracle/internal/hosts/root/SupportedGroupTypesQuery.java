@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.GroupStatus;
+import dev.coracle.internal.foundation.settings.MemberTiming;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
-import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.requests.local.GroupAddressBook;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.status;
 
 import dev.coracle.PlacementDetails;
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;

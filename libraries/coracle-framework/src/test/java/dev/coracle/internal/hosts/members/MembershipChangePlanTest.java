@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
-import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.machine.MemberTable;
+import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.stream.LongStream;

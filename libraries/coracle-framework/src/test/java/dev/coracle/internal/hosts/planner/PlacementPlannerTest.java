@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
@@ -16,7 +16,7 @@ import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.status.PlacementStatusCodec;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
-import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testsupport.Mutations;
 import java.nio.file.Files;

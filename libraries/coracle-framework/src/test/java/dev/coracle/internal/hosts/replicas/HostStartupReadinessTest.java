@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.GroupStatus;
-import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.management.status.ReplicaReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,6 +1,6 @@
 package dev.coracle.store.internal.access;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.Store;
 import java.util.Objects;
 import java.util.function.BiConsumer;

@@ -2,7 +2,7 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.Heap;
 import dev.coracle.RaftException;
-import dev.coracle.internal.settings.PendingBytesDefault;
+import dev.coracle.internal.foundation.settings.PendingBytesDefault;
 import dev.coracle.store.internal.wire.Wire;
 
 /**

@@ -2,7 +2,7 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.Heap;
 import dev.coracle.RaftException;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

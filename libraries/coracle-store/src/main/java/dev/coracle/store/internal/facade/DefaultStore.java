@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RequestObserver;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.Counter;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;

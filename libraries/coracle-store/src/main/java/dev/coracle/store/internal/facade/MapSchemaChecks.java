@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.facade;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.records.CodecSchema;
-import dev.coracle.internal.records.WrappedRecordCodecs;
+import dev.coracle.internal.foundation.records.CodecSchema;
+import dev.coracle.internal.foundation.records.WrappedRecordCodecs;
 import dev.coracle.store.Keys;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import java.util.LinkedHashMap;

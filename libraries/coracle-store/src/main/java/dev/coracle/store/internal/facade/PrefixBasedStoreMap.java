@@ -5,7 +5,7 @@ import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
-import dev.coracle.internal.records.SchemaChanges;
+import dev.coracle.internal.foundation.records.SchemaChanges;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;

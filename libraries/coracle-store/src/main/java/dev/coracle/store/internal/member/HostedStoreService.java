@@ -5,7 +5,7 @@ import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.access.GroupService;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;

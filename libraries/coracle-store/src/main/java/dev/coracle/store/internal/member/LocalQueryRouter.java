@@ -2,7 +2,7 @@ package dev.coracle.store.internal.member;
 
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.client.StoreLogging;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.internal.records.WriterSchema;
+import dev.coracle.internal.foundation.records.WriterSchema;
 import dev.coracle.store.Compare;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.RaftException;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;

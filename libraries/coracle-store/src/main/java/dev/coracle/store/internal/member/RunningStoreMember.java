@@ -4,7 +4,7 @@ import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.Op;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Lease;

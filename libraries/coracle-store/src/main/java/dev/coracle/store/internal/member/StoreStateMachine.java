@@ -6,7 +6,7 @@ import dev.coracle.EntryInfo;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftBuilder;
 import dev.coracle.Usage;
-import dev.coracle.internal.extension.WarningSource;
+import dev.coracle.internal.foundation.extension.WarningSource;
 import dev.coracle.node.Clock;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreException;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.model;
 
-import dev.coracle.internal.records.CodecSchema;
-import dev.coracle.internal.records.WriterSchema;
+import dev.coracle.internal.foundation.records.CodecSchema;
+import dev.coracle.internal.foundation.records.WriterSchema;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.internal.extension.LeveledCodec;
+import dev.coracle.internal.foundation.extension.LeveledCodec;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;

@@ -1,6 +1,6 @@
 package dev.coracle.store.internal.client;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;

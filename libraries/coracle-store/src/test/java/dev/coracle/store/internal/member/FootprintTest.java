@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.EntryInfo;
 import dev.coracle.Heap;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.JavaProcess;
 import dev.coracle.store.Op;
 import dev.coracle.store.Shape;

@@ -6,7 +6,7 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Request;

@@ -2,7 +2,7 @@ package dev.coracle.testkit.internal.application;
 
 import dev.coracle.Codec;
 import dev.coracle.EntryInfo;
-import dev.coracle.internal.extension.LeveledCodec;
+import dev.coracle.internal.foundation.extension.LeveledCodec;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.RequestIdEnvelope;
 import dev.coracle.testkit.internal.base.ViolationSink;

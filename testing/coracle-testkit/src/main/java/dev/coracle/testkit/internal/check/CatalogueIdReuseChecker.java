@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.check;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.ViolationSink;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package dev.coracle.testkit.internal.cluster;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;

@@ -6,7 +6,7 @@ import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;

@@ -10,7 +10,7 @@ import dev.coracle.RaftStatus;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;

@@ -5,7 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftClient;
 import dev.coracle.Verification;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -6,7 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;

@@ -4,7 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.facade.DefaultStore;

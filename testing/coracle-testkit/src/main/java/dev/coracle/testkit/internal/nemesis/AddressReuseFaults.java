@@ -14,7 +14,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFilePaths;

@@ -6,7 +6,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Returned;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

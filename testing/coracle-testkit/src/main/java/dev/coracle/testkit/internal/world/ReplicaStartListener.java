@@ -1,7 +1,7 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.RaftNode;
 import org.jspecify.annotations.Nullable;
 

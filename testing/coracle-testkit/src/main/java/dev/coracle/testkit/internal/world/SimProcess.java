@@ -1,9 +1,9 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.Heap;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.Network;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.Network;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;

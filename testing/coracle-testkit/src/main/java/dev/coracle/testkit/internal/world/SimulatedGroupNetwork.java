@@ -1,7 +1,7 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.Network;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.Network;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;

@@ -1,9 +1,9 @@
 package dev.coracle.testkit.internal.world;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.world.Caller;
-import dev.coracle.internal.world.Network;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.Caller;
+import dev.coracle.internal.foundation.world.Network;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.raft.Message;
 import dev.coracle.testkit.internal.base.EventQueue;
 import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;

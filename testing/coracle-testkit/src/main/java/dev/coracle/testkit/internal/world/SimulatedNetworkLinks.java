@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testkit.internal.base.EventQueue;
 import dev.coracle.testkit.internal.base.SimulatedBugError;

@@ -2,7 +2,7 @@ package dev.coracle.testkit.internal.world;
 
 import dev.coracle.Heap;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;

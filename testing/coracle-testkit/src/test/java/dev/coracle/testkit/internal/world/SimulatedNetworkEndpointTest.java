@@ -7,7 +7,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.RecordingInbound.SnapshotResult;
 import dev.coracle.contracts.Samples;
 import dev.coracle.contracts.TransportContract;
-import dev.coracle.internal.world.World;
+import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.Connection;

@@ -1,6 +1,6 @@
 package dev.coracle.lab.violating.metrics;
 
-import dev.coracle.lab.violating.internal.member.Engine;
+import dev.coracle.lab.violating.internal.assembly.member.Engine;
 
 /** Uses an internal class of another module. */
 interface Outsider {

@@ -1,5 +1,0 @@
-/** Wrappers that protect a member from failures in application code, and from the reuse of a state machine instance. */
-@NullMarked
-package dev.coracle.internal.application;
-
-import org.jspecify.annotations.NullMarked;

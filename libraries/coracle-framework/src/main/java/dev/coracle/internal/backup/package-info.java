@@ -1,5 +1,0 @@
-/** On-demand snapshots, the backups of one group, and their schedule, restoration and rehearsal. */
-@NullMarked
-package dev.coracle.internal.backup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Small helpers for member IDs, addresses, reply callbacks and logging. */
-@NullMarked
-package dev.coracle.internal.base;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The reader and writer of the framework's binary encodings. */
-@NullMarked
-package dev.coracle.internal.bytes;
-
-import org.jspecify.annotations.NullMarked;

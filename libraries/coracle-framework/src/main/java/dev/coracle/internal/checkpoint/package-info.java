@@ -1,8 +1,0 @@
-/**
- * Checkpoints, which are the snapshots of disk-based state machines: their files, and their conversion to and from
- * streams.
- */
-@NullMarked
-package dev.coracle.internal.checkpoint;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The replicated part of effects: pending events, timers, messages and keys, and the rules by which entries change
- * them.
- */
-@NullMarked
-package dev.coracle.internal.effects.state;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * The optional interfaces of the state machines and codecs in Coracle's own modules, such as the store and entities.
- */
-@NullMarked
-package dev.coracle.internal.extension;
-
-import org.jspecify.annotations.NullMarked;

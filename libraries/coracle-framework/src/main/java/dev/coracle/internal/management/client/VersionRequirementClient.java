@@ -1,0 +1,76 @@
+package dev.coracle.internal.management.client;
+
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.requests.retry.PendingRequestTracker;
+import dev.coracle.internal.requests.retry.RetryingRequest;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Raises a cluster's minimum version for an operator. The leader of a hosted group learns that version from its own
+ * host's replica of the root group, so the request also waits until the hosts have applied it.
+ */
+public record VersionRequirementClient(PendingRequestTracker requests, MemberAdminClient calls) {
+    public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
+        RaiseMinimumVersionTask task = RaiseMinimumVersionTask.ofOperator(level, applicationVersion);
+        return requests.withoutResult(reply -> new RetryingRequest<>(
+                        requests.route(),
+                        task,
+                        requests.deadline(calls.timeout()),
+                        ReplyCallbackFactory.onDone(reply, committed -> awaitHosts(reply)))
+                .begin());
+    }
+
+    private void awaitHosts(Reply<VoidResult> reply) {
+        if (!calls.isClusterOfHosts()) {
+            reply.done(VoidResult.DONE);
+            return;
+        }
+        // Each of the three steps has its own timeout.
+        var unused = calls.run(
+                        calls.timeout().multipliedBy(3),
+                        () -> calls.find()
+                                .thenCompose(
+                                        hosts -> calls.reports(hosts).thenCompose(reports -> awaitAll(hosts, reports))))
+                .whenComplete((applied, error) -> {
+                    if (error == null) {
+                        reply.done(VoidResult.DONE);
+                    } else {
+                        reply.failed(ReplyCallbackFactory.failure(
+                                Failure.Kind.TIMED_OUT,
+                                "the cluster requires the version, but not every host has applied the requirement yet ("
+                                        + RpcClientUtils.text(error) + "); retry the request"));
+                    }
+                });
+    }
+
+    private CompletableFuture<VoidResult> awaitAll(MembersReply hosts, List<MemberReport> reports) {
+        long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
+        return CompletableFuture.allOf(reports.stream()
+                        .map(report -> awaitApplied(hosts.clusterId(), report, commit))
+                        .toArray(CompletableFuture[]::new))
+                .thenApply(done -> VoidResult.DONE);
+    }
+
+    private CompletableFuture<byte[]> awaitApplied(long clusterId, MemberReport report, long index) {
+        Member host = report.member();
+        Duration timeout = calls.timeout();
+        byte[] request = RpcClientUtils.awaitAppliedRequest(
+                host.id(), index, RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        CompletableFuture<byte[]> applied =
+                calls.call(clusterId, host.address(), CallKind.AWAIT_APPLIED, request, timeout);
+        // Repeating an earlier requirement must succeed while a host is down.
+        return report.silence().isEmpty() ? applied : applied.exceptionally(error -> new byte[0]);
+    }
+}

@@ -1,0 +1,256 @@
+package dev.coracle.internal.management.membership;
+
+import dev.coracle.internal.foundation.base.AddressValidator;
+import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.state.machine.MemberTable;
+import dev.coracle.internal.state.machine.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.transport.tcp.CallException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Adds a node that has already reserved its ID to the cluster. */
+public record JoinTask(long id, String address, long incarnation) implements LeaderTaskWithoutResult {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /** The timeout of the leader's call to the joining node. */
+    private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * The maximum number of times that the leader tries to call the joining node. If the node's address was reused, the
+     * leader may still have two dead connections to it, one for each transport protocol. Each failed call discards one
+     * of them, so only a third failure shows that the node is unreachable.
+     */
+    private static final int IDENTIFY_ATTEMPTS = 3;
+
+    public JoinTask {
+        AddressValidator.require("address", address, 1);
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.JOIN;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id).text(address).int64(incarnation);
+    }
+
+    public static JoinTask read(ByteReader in) throws MalformedException {
+        JoinTask read = new JoinTask(in.int64("id"), in.text("address"), in.int64("incarnation"));
+        in.end("join request");
+        return read;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        if (local.refusesIncarnations(reply)) {
+            return;
+        }
+        local.withMembership(deadlineNanos, reply, members -> {
+            if (needsAdding(members, local, deadlineNanos, reply)) {
+                identify(local, deadlineNanos, reply);
+            }
+        });
+    }
+
+    /**
+     * Returns whether the node still has to be added and is allowed to join. If not, this method completes
+     * {@code reply}.
+     */
+    private boolean needsAdding(
+            Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        MemberTable table = members.table();
+        MemberTable.Details known = table.member(id);
+        if (known != null) {
+            new AnnounceAddressTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
+        } else if (table.removed().contains(id)) {
+            reply.failed(ReplyCallbackFactory.refused(
+                    MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
+                            + " or set it aside, and let it join as a new member"));
+        } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
+            reply.failed(ReplyCallbackFactory.refused(
+                    "id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
+        } else {
+            return true;
+        }
+        return false;
+    }
+
+    /**
+     * Calls the joining node before adding it, to verify that the node is reachable and really listens at the address
+     * that it gave.
+     */
+    private void identify(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        var unused = call(local, IDENTIFY_ATTEMPTS)
+                .whenComplete((response, error) -> onIdentified(response, error, local, deadlineNanos, reply));
+    }
+
+    private CompletableFuture<byte[]> call(LeaderTaskContext local, int attempts) {
+        return local.call(address, CallKind.IDENTIFY_JOINER, new byte[0], IDENTIFY_TIMEOUT)
+                .exceptionallyCompose(error -> attempts > 1 && RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
+                        ? call(local, attempts - 1)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    private void onIdentified(
+            byte[] response,
+            @Nullable Throwable error,
+            LeaderTaskContext local,
+            long deadlineNanos,
+            Reply<VoidResult> reply) {
+        JoiningNodeInfo joiner = null;
+        String refusal;
+        try {
+            if (error != null) {
+                refusal = "it does not answer the leader: "
+                        + RpcClientUtils.cause(error).getMessage();
+            } else {
+                joiner = JoiningNodeInfo.read(new ByteReader(response));
+                refusal = refusal(joiner.identity());
+            }
+        } catch (MalformedException e) {
+            refusal = e.getMessage();
+        }
+        if (joiner == null || refusal != null) {
+            String text = aboutAddress(address) + refusal;
+            boolean busy = RpcClientUtils.is(CallException.Kind.DEADLINE, error)
+                    || RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
+            reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbackFactory.refused(text));
+            return;
+        }
+        JoiningNodeInfo found = joiner;
+        // Check the membership again. While the node was being called, another member may have added it, or even added
+        // and removed it.
+        local.withMembership(deadlineNanos, reply, members -> {
+            if (needsAdding(members, local, deadlineNanos, reply)) {
+                unlessFormerIsNeeded(
+                        members, local, deadlineNanos, reply, () -> add(found, members, local, deadlineNanos, reply));
+            }
+        });
+    }
+
+    private void unlessFormerIsNeeded(
+            Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply, Runnable next) {
+        var unused = members.table().members().entrySet().stream()
+                .filter(member -> hadAddress(member.getKey(), member.getValue(), local))
+                .findFirst()
+                .map(former -> local.rules().lossRefusal(former.getKey(), deadlineNanos))
+                .orElseGet(() -> CompletableFuture.completedFuture(""))
+                .thenAccept(refusal -> {
+                    if (refusal.isEmpty()) {
+                        next.run();
+                    } else {
+                        reply.failed(ReplyCallbackFactory.refused(aboutAddress(address) + refusal));
+                    }
+                });
+    }
+
+    /**
+     * Returns whether another member was last known to be at the joining node's address. Returns false for a member
+     * that is known to have moved, even if the log still has its old address.
+     */
+    private boolean hadAddress(long member, MemberTable.Details known, LeaderTaskContext local) {
+        return known.address().equals(address)
+                && member != local.node().id()
+                && address.equals(local.contacts().addressOf(member));
+    }
+
+    /**
+     * Returns the prefix of the error message that tells a joining node that it cannot use its address yet. The prefix
+     * must never change, because joining nodes match on it, and the leader may run an earlier release.
+     */
+    public static String aboutAddress(String address) {
+        return "address: " + address + ": ";
+    }
+
+    private @Nullable String refusal(RemoteMemberIdentity found) {
+        return found.id() == id && found.incarnation() == incarnation
+                ? null
+                : MemberIds.nameOf(found.id()) + " listens there";
+    }
+
+    private void add(
+            JoiningNodeInfo joiner,
+            Membership members,
+            LeaderTaskContext local,
+            long deadlineNanos,
+            Reply<VoidResult> reply) {
+        if (joiner.replaces() == local.node().id()) {
+            reply.failed(ReplyCallbackFactory.refused(
+                    MemberIds.nameOf(joiner.replaces()) + " cannot be replaced while it is the leader"));
+            return;
+        }
+        List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());
+        List<ConfChangeSingle> changes = new ArrayList<>();
+        List<Long> unawaited = new ArrayList<>(List.of(id));
+        members.table().members().forEach((member, known) -> {
+            boolean sameAddress = hadAddress(member, known, local);
+            // If the joining host replaces another host, demote the old host to a learner instead of removing it,
+            // because a group may still need its replica on the old host. The old host is removed later, once no group
+            // uses it.
+            boolean lingers =
+                    !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
+            if (sameAddress || lingers) {
+                unawaited.add(member);
+            }
+            if (sameAddress || member == joiner.replaces() || abandonedJoiners.contains(member)) {
+                LOG.info(
+                        "{} joins in place of {}{}",
+                        MemberIds.nameOf(id),
+                        MemberIds.nameOf(member),
+                        sameAddress
+                                ? ", whose address " + address
+                                        + " it now has: that member's data directory was emptied or replaced"
+                                : member == joiner.replaces()
+                                        ? ", as requested"
+                                        : ", which became unreachable before its promotion");
+                changes.add(new ConfChangeSingle(
+                        lingers ? ConfChangeType.ADD_LEARNER_NODE : ConfChangeType.REMOVE_NODE, member));
+            }
+        });
+        changes.add(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, id));
+        if (joiner.votes()) {
+            local.joiners().markAwaitingPromotion(id);
+        }
+        MembershipChangeRunner.Goal goal = new MembershipChangeRunner.Goal(
+                changes,
+                Map.of(id, new MemberTable.Details(address, incarnation)),
+                ConfChangeTransition.AUTO,
+                NewVoterQuorumCheck.Need.MAJORITY,
+                unawaited);
+        Reply<VoidResult> added = ReplyCallbackFactory.onDone(reply, done -> {
+            if (joiner.replaces() != 0) {
+                local.rules().onReplaced(id, joiner.replaces());
+            }
+            reply.done(done);
+        });
+        new MembershipChangeRunner(local, goal, deadlineNanos, added).advance(members.configuration());
+    }
+}

@@ -1,0 +1,87 @@
+package dev.coracle.internal.management.membership;
+
+import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
+import dev.coracle.internal.foundation.bytes.ByteReader;
+import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Removes a host that has permanently lost its data, without waiting for its replicas to move elsewhere. The task is
+ * refused if the host responds.
+ */
+public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
+    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    @Override
+    public CallKind kind() {
+        return CallKind.REMOVE_LOST;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id);
+    }
+
+    public static RemoveLostHostTask read(ByteReader in) throws MalformedException {
+        RemoveLostHostTask read = new RemoveLostHostTask(in.int64("id"));
+        in.end("removal");
+        return read;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        String address = Objects.requireNonNullElse(local.contacts().addressOf(id), "");
+        long nanos =
+                Math.max(1, Math.min(PROBE_NANOS, (deadlineNanos - local.clock().nanoTime()) / 2));
+        var unused = local.call(address, CallKind.IDENTIFY, new byte[0], Duration.ofNanos(nanos))
+                .thenApply(RpcClientUtils.decoding(address, bytes -> RemoteMemberIdentity.read(new ByteReader(bytes))))
+                .whenComplete((found, silence) -> {
+                    if (id == local.node().id() || (silence == null && found.id() == id)) {
+                        reply.failed(ReplyCallbackFactory.refused(
+                                MemberIds.nameOf(id) + " answers, so it is not lost: remove it without --lost"));
+                    } else {
+                        local.withMembership(
+                                deadlineNanos,
+                                reply,
+                                members -> remove(members.configuration(), local, deadlineNanos, reply));
+                    }
+                });
+    }
+
+    /** Removes the member without probing it, provided that the configuration is still {@code current}. */
+    void remove(ConfState current, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        if (!current.contains(id)) {
+            reply.done(VoidResult.DONE);
+            return;
+        }
+        MembershipChangeRunner.Goal goal = new MembershipChangeRunner.Goal(
+                List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
+                Map.of(),
+                ConfChangeTransition.AUTO,
+                NewVoterQuorumCheck.Need.MAJORITY,
+                List.of(id));
+        new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
+    }
+}

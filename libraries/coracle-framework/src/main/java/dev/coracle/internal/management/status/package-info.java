@@ -1,0 +1,5 @@
+/** Status, activity and reports for operators. */
+@NullMarked
+package dev.coracle.internal.management.status;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Keys, certificates and the roles that they grant. */
+@NullMarked
+package dev.coracle.internal.management.tls;
+
+import org.jspecify.annotations.NullMarked;

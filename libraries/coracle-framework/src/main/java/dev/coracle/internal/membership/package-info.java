@@ -1,5 +1,0 @@
-/** Membership changes (joining, promotion and removal), address changes, and leadership transfer. */
-@NullMarked
-package dev.coracle.internal.membership;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The implementation of {@code Codec.records}. */
-@NullMarked
-package dev.coracle.internal.records;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,135 @@
+package dev.coracle.internal.requests.command;
+
+import dev.coracle.Codec;
+import dev.coracle.Consistency;
+import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.FollowerTerm;
+import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
+import dev.coracle.node.transport.ForwardedRead;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a query on the leader's state machine.
+ *
+ * @param query the encoded query, which is not written to the log
+ * @param runner evaluates the query; null in a client
+ * @param mayWait whether the query is a long poll; see {@link LeaderTask#mayWait}
+ * @param sender the term of the follower that sends this attempt, or null if the query is sent without one
+ */
+public record QueryTask<R extends @Nullable Object>(
+        byte[] query,
+        Codec<R> results,
+        @Nullable QueryRunner<?, R> runner,
+        boolean mayWait,
+        Consistency consistency,
+        @Nullable FollowerTerm sender)
+        implements StateMachineRequest<R> {
+    /** Begins the text of a stale query's failure on the local replica. */
+    public static final String FAILED_LOCALLY = "the local replica cannot serve the query: ";
+
+    public QueryTask(
+            byte[] query,
+            Codec<R> results,
+            @Nullable QueryRunner<?, R> runner,
+            boolean mayWait,
+            Consistency consistency) {
+        this(query, results, runner, mayWait, consistency, null);
+    }
+
+    /** Creates a linearizable query. */
+    public QueryTask(byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) {
+        this(query, results, runner, mayWait, Consistency.LINEARIZABLE);
+    }
+
+    /** Returns this query as a linearizable one that carries its sender's term. */
+    public QueryTask<R> sentBy(FollowerTerm follower) {
+        return new QueryTask<>(query, results, runner, mayWait, Consistency.LINEARIZABLE, follower);
+    }
+
+    /**
+     * Returns the failure for a query that has hung or crashed a member. The failure is not retryable, because the
+     * query would harm the next leader too.
+     */
+    public static Failure notRepeated(String harm) {
+        return ReplyCallbackFactory.failure(
+                Failure.Kind.COMMAND_REFUSED,
+                ProtocolErrorPhrase.HARMFUL_QUERY.words() + harm + Phrase.QUERY_NOT_RETRIED.words()
+                        + ". Make it faster, or answer it on another thread with queryAsync");
+    }
+
+    @Override
+    public boolean isRepeatedAsQuery() {
+        return true;
+    }
+
+    @Override
+    public boolean isSlowAt(MemberList member) {
+        return member.slowQuery() == MemberList.fingerprint(query);
+    }
+
+    @Override
+    public CallKind kind() {
+        if (sender != null) {
+            return CallKind.FOLLOWER_QUERY;
+        }
+        return consistency == Consistency.LEASE ? CallKind.LEASE_QUERY : CallKind.QUERY;
+    }
+
+    /** Falls back to a linearizable query if the local replica has failed. */
+    @Override
+    public @Nullable LeaderTask<R> substituteAfter(Failure failure) {
+        boolean fallsBack = consistency == Consistency.STALE && failure.text().startsWith(FAILED_LOCALLY);
+        return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public boolean isReadOnly() {
+        return true;
+    }
+
+    @Override
+    public boolean isBundled() {
+        return !mayWait;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        if (sender != null) {
+            sender.write(out);
+        }
+        out.rest(query);
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
+        QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
+        long term = local.node().view().term();
+        Reply<Long> run = ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply));
+        if (sender != null) {
+            local.node().read(deadlineNanos, new ForwardedRead(sender.follower(), sender.term(), run));
+        } else if (consistency == Consistency.LEASE) {
+            local.node().leaseRead(deadlineNanos, run);
+        } else {
+            local.node().read(deadlineNanos, run);
+        }
+    }
+}

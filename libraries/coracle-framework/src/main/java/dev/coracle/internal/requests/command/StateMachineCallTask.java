@@ -1,0 +1,73 @@
+package dev.coracle.internal.requests.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.requests.retry.LeaderTaskContext;
+import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request that is passed directly to the {@code DecidingStateMachine} on the leader, instead of being proposed as a
+ * command.
+ *
+ * @param receiver handles the request on the leader; null if this task was created in a client, or if the state machine
+ *     accepts no such requests
+ */
+public record StateMachineCallTask<R extends @Nullable Object>(
+        byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)
+        implements StateMachineRequest<R> {
+    /** Handles calls to the state machine on the leader. */
+    public interface Receiver<R extends @Nullable Object> {
+        void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply);
+    }
+
+    @Override
+    public CallKind kind() {
+        return mode == Mode.ADMINISTRATION ? CallKind.ADMINISTER_MACHINE : CallKind.CALL_MACHINE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return mode == Mode.REPEATABLE;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isRepeatedAsQuery() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isSlowAt(MemberList member) {
+        return isIdempotent() && member.slowQuery() == MemberList.fingerprint(request);
+    }
+
+    @Override
+    public boolean isBundled() {
+        return mode != Mode.ADMINISTRATION;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.rest(request);
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
+        if (receiver == null) {
+            reply.failed(ReplyCallbackFactory.refused(Phrase.NO_CALLS.words()
+                    + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
+        } else {
+            receiver.submit(this, deadlineNanos, reply);
+        }
+    }
+}

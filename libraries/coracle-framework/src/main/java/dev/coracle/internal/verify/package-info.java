@@ -1,5 +1,0 @@
-/** Verification that all members have the same state at one log index. */
-@NullMarked
-package dev.coracle.internal.verify;
-
-import org.jspecify.annotations.NullMarked;

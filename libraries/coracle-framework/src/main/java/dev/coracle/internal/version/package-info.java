@@ -1,5 +1,0 @@
-/** The versions of the members, and the version that the cluster requires. */
-@NullMarked
-package dev.coracle.internal.version;
-
-import org.jspecify.annotations.NullMarked;

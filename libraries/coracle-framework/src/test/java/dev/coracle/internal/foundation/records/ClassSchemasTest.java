@@ -1,0 +1,60 @@
+package dev.coracle.internal.foundation.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ClassSchemasTest {
+    record Session(long id, long expires) {}
+
+    record Invoice(long cents, long id) {}
+
+    record Swapped(long expires, long id) {}
+
+    record Inserted(long id, long user, long expires) {}
+
+    interface Next {
+        record Session(long user, long id, long expires) {}
+    }
+
+    private static final CodecSchema EXISTING = ClassSchemas.of(List.of(Session.class));
+    private static final CodecSchema DELETED = EXISTING.withNames(name -> "app.Session");
+
+    private static boolean refuses(WriterSchema writer, Class<?> reader, boolean decoding) {
+        return !ClassSchemas.compare(writer, List.of(reader), Set.of(), decoding)
+                .changes()
+                .isEmpty();
+    }
+
+    private static WriterSchema rows(CodecSchema classes, boolean isComplete) {
+        return WriterSchema.UNKNOWN.plusStored(classes).withComplete(isComplete);
+    }
+
+    @Test
+    void aNewClassMayShareAFieldWithADeletedOne() {
+        assertThat(refuses(rows(DELETED, true), Invoice.class, false)).isFalse();
+        assertThat(refuses(rows(DELETED, false), Invoice.class, true)).isFalse();
+    }
+
+    @Test
+    void aRenamedClassIsComparedEvenIfItEncodesFirst() {
+        for (Class<?> renamed : List.of(Swapped.class, Inserted.class, Next.Session.class)) {
+            assertThat(refuses(rows(DELETED, false), renamed, false)).isTrue();
+        }
+    }
+
+    @Test
+    void aSimilarClassIsComparedIfItDecodesWhatItCannotHaveEncoded() {
+        assertThat(refuses(rows(DELETED, true), Invoice.class, true)).isTrue();
+        assertThat(refuses(WriterSchema.UNKNOWN.withSnapshots(DELETED), Invoice.class, true))
+                .isTrue();
+        assertThat(refuses(rows(EXISTING, true), Next.Session.class, true)).isTrue();
+    }
+
+    @Test
+    void unrecordedRowsMayHaveSeveralVersionsOfAClass() {
+        assertThat(refuses(rows(EXISTING, false), Next.Session.class, true)).isFalse();
+    }
+}

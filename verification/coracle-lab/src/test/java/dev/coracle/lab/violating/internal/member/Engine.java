@@ -1,4 +1,0 @@
-package dev.coracle.lab.violating.internal.member;
-
-/** Stands for a class of the last package. */
-public interface Engine {}
