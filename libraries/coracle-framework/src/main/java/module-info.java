@@ -21,11 +21,9 @@ module dev.coracle {
             dev.coracle.spring,
             dev.coracle.store,
             dev.coracle.testkit;
-    exports dev.coracle.internal.requests.command to
-            dev.coracle.entities,
-            dev.coracle.metrics;
     exports dev.coracle.internal.foundation.extension to
             dev.coracle.entities,
+            dev.coracle.metrics,
             dev.coracle.store,
             dev.coracle.testkit;
     exports dev.coracle.internal.foundation.records to
@@ -35,11 +33,13 @@ module dev.coracle {
             dev.coracle.cli,
             dev.coracle.commands,
             dev.coracle.store;
-    exports dev.coracle.internal.management.status to
-            dev.coracle.commands,
-            dev.coracle.metrics;
     exports dev.coracle.internal.foundation.world to
             dev.coracle.junit,
             dev.coracle.store,
             dev.coracle.testkit;
+    exports dev.coracle.internal.management.status to
+            dev.coracle.commands,
+            dev.coracle.metrics;
+    exports dev.coracle.internal.requests.command to
+            dev.coracle.entities;
 }

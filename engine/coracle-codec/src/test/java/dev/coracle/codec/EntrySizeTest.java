@@ -2,8 +2,8 @@ package dev.coracle.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.RaftRsCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -15,7 +15,7 @@ class EntrySizeTest {
     void aSizeThatIsKnownWithoutCountingIsTheCountedOneInBothDialects() {
         long[] numbers = {0, 1, 127, 128, Long.MAX_VALUE};
         byte[][] arrays = {null, {}, new byte[1], new byte[127], new byte[128]};
-        for (Codec<Entry> codec : List.of(EtcdCodec.INSTANCE.entries(), RaftRsCodec.INSTANCE.entries())) {
+        for (ProtobufCodec<Entry> codec : List.of(EtcdCodec.INSTANCE.entries(), RaftRsCodec.INSTANCE.entries())) {
             for (EntryType type : EntryType.values()) {
                 for (int i = 0; i < 5 * 5 * 5 * 5; i++) {
                     Entry entry =

@@ -5,9 +5,9 @@ import static dev.coracle.codec.Dialect.RAFT_RS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -43,7 +43,7 @@ class MessageCodecTest {
         List<Entry> entries = Arrays.stream(new byte[][] {{1}, {1}, {2}, {}, null, {2}, {2, 0}})
                 .map(context -> new Entry(1, 1, EntryType.NORMAL, new byte[1], context))
                 .toList();
-        Codec<Message> codec = EtcdCodec.INSTANCE.messages();
+        ProtobufCodec<Message> codec = EtcdCodec.INSTANCE.messages();
 
         List<Entry> read = codec.decode(codec.encode(new Message.Append(1, 2, 1, 0, 0, entries, 0)))
                 .entries();
@@ -167,7 +167,7 @@ class MessageCodecTest {
     @ParameterizedTest
     @EnumSource(names = {"ETCD", "RAFT_RS"})
     void transfersAreMarkedByTheirContext(Dialect dialect) throws Exception {
-        Codec<Message> codec = MessageCodec.of(dialect).messages();
+        ProtobufCodec<Message> codec = MessageCodec.of(dialect).messages();
         String marked = Hex.text(codec.encode(new Message.Vote(1, 2, 3, 4, 5, true, 0, 0, 0)));
         assertThat(marked).contains(Hex.text(ascii("CampaignTransfer")));
         String unmarked = Hex.text(codec.encode(new Message.Vote(1, 2, 3, 4, 5, false, 0, 0, 0)));
@@ -178,7 +178,7 @@ class MessageCodecTest {
 
     @Test
     void prioritiesAreWrittenForOlderAndNewerRaftRs() throws Exception {
-        Codec<Message> codec = MessageCodec.of(RAFT_RS).messages();
+        ProtobufCodec<Message> codec = MessageCodec.of(RAFT_RS).messages();
         bytes(codec, new Message.Vote(0, 0, 0, 0, 0, false, 0, 6, 5), "08 05 70 05 78 06 80 01 05");
         bytes(codec, new Message.Vote(0, 0, 0, 0, 0, false, 0, 0, -1), "08 05 80 01 ff ff ff ff ff ff ff ff ff 01");
         assertThat(codec.decode(Hex.bytes("08 05 70 05"))).isEqualTo(new Message.Vote(0, 0, 0, 0, 0, false, 0, 0, 5));
@@ -240,7 +240,7 @@ class MessageCodecTest {
                 "18" + tooHigh,
                 "SnapshotMetadata.term at byte 11: " + complaint);
         for (Dialect dialect : Dialect.values()) {
-            Codec<Message> codec = MessageCodec.of(dialect).messages();
+            ProtobufCodec<Message> codec = MessageCodec.of(dialect).messages();
             refused(codec, "08 04 20" + tooHigh, "Message.term at byte 13: " + complaint);
             refused(codec, "08 04 28" + tooHigh, "Message.log_term at byte 13: " + complaint);
             refused(codec, "08 04 30" + tooHigh, "Message.index at byte 13: " + complaint);
@@ -367,7 +367,7 @@ class MessageCodecTest {
         survives(MessageCodec.of(dialect).messages(), new Message.Append(1, 2, 3, 4, 5, List.of(large, large), 6));
     }
 
-    private static <T> void survives(Codec<T> codec, T value) throws Exception {
+    private static <T> void survives(ProtobufCodec<T> codec, T value) throws Exception {
         byte[] bytes = codec.encode(value);
         int size = bytes.length;
         assertThat(codec.sizeOf(value)).isEqualTo(size);
@@ -389,16 +389,16 @@ class MessageCodecTest {
         assertThat(stream.toByteArray()).isEqualTo(bytes);
     }
 
-    private static <T> void bytes(Codec<T> codec, T value, String hex) throws Exception {
+    private static <T> void bytes(ProtobufCodec<T> codec, T value, String hex) throws Exception {
         assertThat(Hex.text(codec.encode(value))).isEqualTo(hex);
         assertThat(codec.decode(Hex.bytes(hex))).isEqualTo(value);
     }
 
-    private static <T> T recoded(Codec<T> codec, T value) throws CodecException {
+    private static <T> T recoded(ProtobufCodec<T> codec, T value) throws CodecException {
         return codec.decode(codec.encode(value));
     }
 
-    private static void refused(Codec<?> codec, String hex, String complaint) {
+    private static void refused(ProtobufCodec<?> codec, String hex, String complaint) {
         assertThatThrownBy(() -> codec.decode(Hex.bytes(hex)))
                 .isInstanceOf(CodecException.class)
                 .hasMessageStartingWith(complaint);

@@ -1,9 +1,9 @@
 package dev.coracle.codec;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.InitialRole;
 import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.codec.internal.TlsConfig;
@@ -59,7 +59,7 @@ class MutatedBytesTest {
         });
     }
 
-    private static <T> void mutate(Mutations mutations, Codec<T> codec, T sample) {
+    private static <T> void mutate(Mutations mutations, ProtobufCodec<T> codec, T sample) {
         mutate(mutations, codec.encode(sample), codec::decode);
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
@@ -34,7 +34,7 @@ class ProtobufWriterTest {
     /** One field, as each of the two writers writes it. */
     private record Field(Writes<ProtobufWriter> ours, Writes<CodedOutputStream> reference) {}
 
-    private static final class FieldsCodec extends Codec<List<Field>> {
+    private static final class FieldsCodec extends ProtobufCodec<List<Field>> {
         FieldsCodec(Presence presence) {
             super(presence);
         }

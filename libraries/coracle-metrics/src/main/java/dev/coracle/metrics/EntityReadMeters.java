@@ -1,6 +1,6 @@
 package dev.coracle.metrics;
 
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -1,8 +1,8 @@
 package dev.coracle.rocksdb;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.LogStore.Recovered;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -147,7 +147,7 @@ final class RocksDbLogRecovery {
         return decode(EtcdCodec.INSTANCE.entries(), entry.get()).term();
     }
 
-    private <T> T decode(Codec<T> codec, byte[] bytes) throws StorageException {
+    private <T> T decode(ProtobufCodec<T> codec, byte[] bytes) throws StorageException {
         try {
             return codec.decode(bytes);
         } catch (CodecException e) {

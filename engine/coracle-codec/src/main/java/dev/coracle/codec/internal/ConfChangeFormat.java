@@ -21,9 +21,9 @@ public final class ConfChangeFormat implements ConfChangeCodec {
 
     private final ConfChangeType[] types;
     private final String dialect;
-    private final Codec<ConfChange> changes;
-    private final Codec<ConfChangeSingle> singles;
-    private final Codec<ConfChangeV2> changesV2;
+    private final ProtobufCodec<ConfChange> changes;
+    private final ProtobufCodec<ConfChangeSingle> singles;
+    private final ProtobufCodec<ConfChangeV2> changesV2;
 
     /**
      * Creates a codec for configuration changes. The position of a change type in {@code types} is its number on the
@@ -37,7 +37,7 @@ public final class ConfChangeFormat implements ConfChangeCodec {
         this.changesV2 = new ChangeV2Codec(presence);
     }
 
-    public Codec<ConfChangeSingle> singles() {
+    public ProtobufCodec<ConfChangeSingle> singles() {
         return singles;
     }
 
@@ -61,7 +61,7 @@ public final class ConfChangeFormat implements ConfChangeCodec {
         return decode(changesV2, data);
     }
 
-    private static <T> T decode(Codec<T> codec, byte[] data) throws MalformedException {
+    private static <T> T decode(ProtobufCodec<T> codec, byte[] data) throws MalformedException {
         try {
             return codec.decode(data);
         } catch (CodecException e) {
@@ -80,7 +80,7 @@ public final class ConfChangeFormat implements ConfChangeCodec {
         throw new IllegalArgumentException("type " + type + ": " + dialect + " has no such configuration change");
     }
 
-    private final class ChangeCodec extends Codec<ConfChange> {
+    private final class ChangeCodec extends ProtobufCodec<ConfChange> {
         ChangeCodec(Presence presence) {
             super(presence);
         }
@@ -112,7 +112,7 @@ public final class ConfChangeFormat implements ConfChangeCodec {
         }
     }
 
-    private final class SingleCodec extends Codec<ConfChangeSingle> {
+    private final class SingleCodec extends ProtobufCodec<ConfChangeSingle> {
         SingleCodec(Presence presence) {
             super(presence);
         }
@@ -138,7 +138,7 @@ public final class ConfChangeFormat implements ConfChangeCodec {
         }
     }
 
-    private final class ChangeV2Codec extends Codec<ConfChangeV2> {
+    private final class ChangeV2Codec extends ProtobufCodec<ConfChangeV2> {
         ChangeV2Codec(Presence presence) {
             super(presence);
         }

@@ -13,12 +13,12 @@ import java.util.Arrays;
 public final class Measured<T> {
     private static final int BUFFER_BYTES = 4096;
 
-    private final Codec<T> codec;
+    private final ProtobufCodec<T> codec;
     private final T value;
     private final Lengths lengths;
     private final int size;
 
-    Measured(Codec<T> codec, T value, Lengths lengths, int size) {
+    Measured(ProtobufCodec<T> codec, T value, Lengths lengths, int size) {
         this.codec = codec;
         this.value = value;
         this.lengths = lengths;

@@ -28,22 +28,22 @@ public interface MessageCodec {
      * Returns the codec for messages between nodes. It throws {@link IllegalArgumentException} for local messages to
      * and from the storage and apply threads, and for message types that the protocol does not support.
      */
-    Codec<Message> messages();
+    ProtobufCodec<Message> messages();
 
     /** Returns the codec for log entries. */
-    Codec<Entry> entries();
+    ProtobufCodec<Entry> entries();
 
     /** Returns the codec for the hard state, which is a node's persistent term, vote and commit index. */
-    Codec<HardState> hardStates();
+    ProtobufCodec<HardState> hardStates();
 
     /** Returns the codec for cluster configurations, which list the voters and learners. */
-    Codec<ConfState> confStates();
+    ProtobufCodec<ConfState> confStates();
 
     /** Returns the codec for a snapshot's metadata: its index, term and configuration. */
-    Codec<SnapshotMetadata> snapshotMetadata();
+    ProtobufCodec<SnapshotMetadata> snapshotMetadata();
 
     /** Returns the codec for complete snapshots, including their data. */
-    Codec<Snapshot> snapshots();
+    ProtobufCodec<Snapshot> snapshots();
 
     /** Returns the codec for configuration changes, which are stored as the data of log entries. */
     ConfChangeCodec confChanges();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the storage thread. In raft-rs, field 13 is the index of a requested snapshot, and field 14 is the old, unsigned form
  * of the election priority.
  */
-final class MessageFormat extends Codec<Message> {
+final class MessageFormat extends ProtobufCodec<Message> {
     /**
      * The context value that marks a vote request as part of a leadership transfer. Voters consider such a request even
      * if they have recently heard from a leader.
@@ -32,16 +32,16 @@ final class MessageFormat extends Codec<Message> {
     private final String dialect;
     private final boolean raftRs;
     private final MessageType[] types;
-    private final Codec<Entry> entryCodec;
-    private final Codec<Snapshot> snapshotCodec;
+    private final ProtobufCodec<Entry> entryCodec;
+    private final ProtobufCodec<Snapshot> snapshotCodec;
     private final @Nullable MessageFormat responseCodec;
 
     MessageFormat(
             String dialect,
             Presence presence,
             MessageType lastType,
-            Codec<Entry> entryCodec,
-            Codec<Snapshot> snapshotCodec) {
+            ProtobufCodec<Entry> entryCodec,
+            ProtobufCodec<Snapshot> snapshotCodec) {
         this(
                 dialect,
                 presence,
@@ -55,8 +55,8 @@ final class MessageFormat extends Codec<Message> {
             String dialect,
             Presence presence,
             MessageType lastType,
-            Codec<Entry> entryCodec,
-            Codec<Snapshot> snapshotCodec,
+            ProtobufCodec<Entry> entryCodec,
+            ProtobufCodec<Snapshot> snapshotCodec,
             @Nullable MessageFormat responseCodec) {
         super(presence);
         this.dialect = dialect;

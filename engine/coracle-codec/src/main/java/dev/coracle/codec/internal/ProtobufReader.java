@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads protobuf fields from untrusted bytes. A {@link Codec} calls {@link #next()} until it returns 0, and reads or
+ * Reads protobuf fields from untrusted bytes. A {@link ProtobufCodec} calls {@link #next()} until it returns 0, and reads or
  * skips each field.
  *
  * <p>Every method throws a {@link CodecException} that names the field if the input is truncated, invalid, or of the
@@ -188,7 +188,7 @@ public final class ProtobufReader {
     }
 
     /** Reads the current field as a nested message, using the given codec. */
-    public <T> T message(Codec<T> codec, String field) throws CodecException {
+    public <T> T message(ProtobufCodec<T> codec, String field) throws CodecException {
         expect(WireType.LENGTH_DELIMITED, field);
         int outer = enter(field);
         T value = codec.read(this);

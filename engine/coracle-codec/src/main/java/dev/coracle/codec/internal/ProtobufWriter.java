@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the fields of one protobuf message, or only measures their size. A {@link Codec} uses the same code for both,
+ * Writes the fields of one protobuf message, or only measures their size. A {@link ProtobufCodec} uses the same code for both,
  * so that size and output always agree. Fields must be written in ascending order of field number, as generated code
  * does.
  */
@@ -134,7 +134,7 @@ public final class ProtobufWriter {
     }
 
     /** Writes a nested message field, even if the message is empty. */
-    public <T> void message(int number, Codec<T> codec, T value) throws IOException {
+    public <T> void message(int number, ProtobufCodec<T> codec, T value) throws IOException {
         int known = codec.knownSize(value);
         if (known >= 0) {
             head(number, known);

@@ -25,12 +25,12 @@ abstract class RaftFormat implements MessageCodec {
 
     private final Presence presence;
     private final ConfChangeCodec confChanges;
-    private final Codec<HardState> hardStates;
-    private final Codec<ConfState> confStates;
-    private final Codec<SnapshotMetadata> snapshotMetadata;
-    private final Codec<Snapshot> snapshots;
-    private final Codec<Entry> entries;
-    private final Codec<Message> messages;
+    private final ProtobufCodec<HardState> hardStates;
+    private final ProtobufCodec<ConfState> confStates;
+    private final ProtobufCodec<SnapshotMetadata> snapshotMetadata;
+    private final ProtobufCodec<Snapshot> snapshots;
+    private final ProtobufCodec<Entry> entries;
+    private final ProtobufCodec<Message> messages;
 
     /** Creates a format that supports the message types up to and including {@code lastType}. */
     RaftFormat(String dialect, Presence presence, ConfChangeCodec confChanges, MessageType lastType) {
@@ -45,32 +45,32 @@ abstract class RaftFormat implements MessageCodec {
     }
 
     @Override
-    public final Codec<Message> messages() {
+    public final ProtobufCodec<Message> messages() {
         return messages;
     }
 
     @Override
-    public final Codec<Entry> entries() {
+    public final ProtobufCodec<Entry> entries() {
         return entries;
     }
 
     @Override
-    public final Codec<HardState> hardStates() {
+    public final ProtobufCodec<HardState> hardStates() {
         return hardStates;
     }
 
     @Override
-    public final Codec<ConfState> confStates() {
+    public final ProtobufCodec<ConfState> confStates() {
         return confStates;
     }
 
     @Override
-    public final Codec<SnapshotMetadata> snapshotMetadata() {
+    public final ProtobufCodec<SnapshotMetadata> snapshotMetadata() {
         return snapshotMetadata;
     }
 
     @Override
-    public final Codec<Snapshot> snapshots() {
+    public final ProtobufCodec<Snapshot> snapshots() {
         return snapshots;
     }
 
@@ -79,7 +79,7 @@ abstract class RaftFormat implements MessageCodec {
         return confChanges;
     }
 
-    private final class EntryCodec extends Codec<Entry> {
+    private final class EntryCodec extends ProtobufCodec<Entry> {
         EntryCodec() {
             super(presence);
         }
@@ -131,7 +131,7 @@ abstract class RaftFormat implements MessageCodec {
         }
     }
 
-    private final class HardStateCodec extends Codec<HardState> {
+    private final class HardStateCodec extends ProtobufCodec<HardState> {
         HardStateCodec() {
             super(presence);
         }
@@ -160,7 +160,7 @@ abstract class RaftFormat implements MessageCodec {
         }
     }
 
-    private final class ConfStateCodec extends Codec<ConfState> {
+    private final class ConfStateCodec extends ProtobufCodec<ConfState> {
         ConfStateCodec() {
             super(presence);
         }
@@ -195,7 +195,7 @@ abstract class RaftFormat implements MessageCodec {
         }
     }
 
-    private final class SnapshotMetadataCodec extends Codec<SnapshotMetadata> {
+    private final class SnapshotMetadataCodec extends ProtobufCodec<SnapshotMetadata> {
         SnapshotMetadataCodec() {
             super(presence);
         }
@@ -226,7 +226,7 @@ abstract class RaftFormat implements MessageCodec {
         }
     }
 
-    private final class SnapshotCodec extends Codec<Snapshot> {
+    private final class SnapshotCodec extends ProtobufCodec<Snapshot> {
         SnapshotCodec() {
             super(presence);
         }

@@ -30,7 +30,7 @@ public final class RaftRsConfChangeCodec implements ConfChangeCodec {
      * Returns the codec for one step of a configuration change. Other codecs use it to nest such a step in their
      * messages.
      */
-    public Codec<ConfChangeSingle> singles() {
+    public ProtobufCodec<ConfChangeSingle> singles() {
         return format.singles();
     }
 

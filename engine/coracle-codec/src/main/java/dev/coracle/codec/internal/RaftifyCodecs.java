@@ -23,7 +23,7 @@ import java.util.List;
 
 /** The protobuf (proto3) codecs for the messages of raftify's service. */
 public final class RaftifyCodecs {
-    public static final Codec<Empty> EMPTY = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Empty> EMPTY = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Empty empty, ProtobufWriter out) {}
 
@@ -36,7 +36,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<Peer> PEER = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Peer> PEER = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Peer peer, ProtobufWriter out) throws IOException {
             out.uint64(1, peer.nodeId());
@@ -58,7 +58,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<Peers> PEERS = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Peers> PEERS = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Peers peers, ProtobufWriter out) throws IOException {
             for (Peer peer : peers.peers()) {
@@ -79,7 +79,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<ChangeConfigArgs> CHANGE_CONFIG_ARGS = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<ChangeConfigArgs> CHANGE_CONFIG_ARGS = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ChangeConfigArgs args, ProtobufWriter out) throws IOException {
             out.strings(1, args.addrs());
@@ -104,36 +104,39 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<ChangeConfigResponse> CHANGE_CONFIG_RESPONSE = new Codec<>(Presence.IMPLICIT) {
-        @Override
-        protected void write(ChangeConfigResponse response, ProtobufWriter out) throws IOException {
-            out.uint64(1, response.resultType().ordinal());
-            out.uint64s(2, response.assignedIds());
-            out.bytes(3, response.peers());
-            out.bytes(4, response.error().getBytes(StandardCharsets.UTF_8));
-        }
-
-        @Override
-        protected ChangeConfigResponse read(ProtobufReader in) throws CodecException {
-            ChangeConfigResultType resultType = ChangeConfigResultType.SUCCESS;
-            List<Long> assignedIds = new ArrayList<>();
-            Bytes peers = Bytes.EMPTY;
-            String error = "";
-            for (int number = in.next(); number != 0; number = in.next()) {
-                switch (number) {
-                    case 1 ->
-                        resultType = in.constant(ChangeConfigResultType.values(), "ChangeConfigResponse.result_type");
-                    case 2 -> in.uint64s(assignedIds, "ChangeConfigResponse.assigned_ids");
-                    case 3 -> peers = Bytes.of(in.bytes("ChangeConfigResponse.peers"));
-                    case 4 -> error = new String(in.bytes("ChangeConfigResponse.error"), StandardCharsets.UTF_8);
-                    default -> in.skip();
+    public static final ProtobufCodec<ChangeConfigResponse> CHANGE_CONFIG_RESPONSE =
+            new ProtobufCodec<>(Presence.IMPLICIT) {
+                @Override
+                protected void write(ChangeConfigResponse response, ProtobufWriter out) throws IOException {
+                    out.uint64(1, response.resultType().ordinal());
+                    out.uint64s(2, response.assignedIds());
+                    out.bytes(3, response.peers());
+                    out.bytes(4, response.error().getBytes(StandardCharsets.UTF_8));
                 }
-            }
-            return new ChangeConfigResponse(resultType, assignedIds, peers, error);
-        }
-    };
 
-    public static final Codec<DebugNodeResponse> DEBUG_NODE_RESPONSE = new Codec<>(Presence.IMPLICIT) {
+                @Override
+                protected ChangeConfigResponse read(ProtobufReader in) throws CodecException {
+                    ChangeConfigResultType resultType = ChangeConfigResultType.SUCCESS;
+                    List<Long> assignedIds = new ArrayList<>();
+                    Bytes peers = Bytes.EMPTY;
+                    String error = "";
+                    for (int number = in.next(); number != 0; number = in.next()) {
+                        switch (number) {
+                            case 1 ->
+                                resultType = in.constant(
+                                        ChangeConfigResultType.values(), "ChangeConfigResponse.result_type");
+                            case 2 -> in.uint64s(assignedIds, "ChangeConfigResponse.assigned_ids");
+                            case 3 -> peers = Bytes.of(in.bytes("ChangeConfigResponse.peers"));
+                            case 4 ->
+                                error = new String(in.bytes("ChangeConfigResponse.error"), StandardCharsets.UTF_8);
+                            default -> in.skip();
+                        }
+                    }
+                    return new ChangeConfigResponse(resultType, assignedIds, peers, error);
+                }
+            };
+
+    public static final ProtobufCodec<DebugNodeResponse> DEBUG_NODE_RESPONSE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(DebugNodeResponse response, ProtobufWriter out) throws IOException {
             out.string(1, response.resultJson());
@@ -152,7 +155,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<GetPeersResponse> GET_PEERS_RESPONSE = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<GetPeersResponse> GET_PEERS_RESPONSE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(GetPeersResponse response, ProtobufWriter out) throws IOException {
             out.string(1, response.peersJson());
@@ -171,7 +174,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<ProposeArgs> PROPOSE_ARGS = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<ProposeArgs> PROPOSE_ARGS = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ProposeArgs args, ProtobufWriter out) throws IOException {
             out.bytes(1, args.msg());
@@ -190,7 +193,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<ProposeResponse> PROPOSE_RESPONSE = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<ProposeResponse> PROPOSE_RESPONSE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ProposeResponse response, ProtobufWriter out) throws IOException {
             out.bytes(1, response.error().getBytes(StandardCharsets.UTF_8));
@@ -209,7 +212,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<RequestIdArgs> REQUEST_ID_ARGS = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<RequestIdArgs> REQUEST_ID_ARGS = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(RequestIdArgs args, ProtobufWriter out) throws IOException {
             out.string(1, args.raftAddr());
@@ -228,7 +231,7 @@ public final class RaftifyCodecs {
         }
     };
 
-    public static final Codec<RequestIdResponse> REQUEST_ID_RESPONSE = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<RequestIdResponse> REQUEST_ID_RESPONSE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(RequestIdResponse response, ProtobufWriter out) throws IOException {
             out.uint64(1, response.code().ordinal());

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Hex;
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
@@ -118,7 +118,7 @@ class RaftifyMessagesTest {
         damage(RaftifyCodecs.CHANGE_CONFIG_ARGS, RaftifyCodecs.CHANGE_CONFIG_ARGS.encode(CHANGE));
         damage(RaftifyCodecs.CHANGE_CONFIG_RESPONSE, RaftifyCodecs.CHANGE_CONFIG_RESPONSE.encode(CHANGED));
         damage(RaftifyCodecs.PEERS, RaftifyCodecs.PEERS.encode(PEERS));
-        List<Codec<?>> codecs = List.of(
+        List<ProtobufCodec<?>> codecs = List.of(
                 RaftifyCodecs.REQUEST_ID_RESPONSE,
                 RaftifyCodecs.CHANGE_CONFIG_ARGS,
                 RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
@@ -135,7 +135,7 @@ class RaftifyMessagesTest {
         assertThat(refusals).isBetween(1, 99_999);
     }
 
-    private static void damage(Codec<?> codec, byte[] bytes) {
+    private static void damage(ProtobufCodec<?> codec, byte[] bytes) {
         for (int length = 0; length < bytes.length; length++) {
             attempt(codec, Arrays.copyOf(bytes, length));
         }
@@ -146,7 +146,7 @@ class RaftifyMessagesTest {
         }
     }
 
-    private static boolean attempt(Codec<?> codec, byte[] bytes) {
+    private static boolean attempt(ProtobufCodec<?> codec, byte[] bytes) {
         try {
             assertThat(codec.decode(bytes)).isNotNull();
             return true;
@@ -158,12 +158,12 @@ class RaftifyMessagesTest {
         }
     }
 
-    private static <T> void bytes(Codec<T> codec, T value, String hex) throws Exception {
+    private static <T> void bytes(ProtobufCodec<T> codec, T value, String hex) throws Exception {
         assertThat(Hex.text(codec.encode(value))).isEqualTo(hex);
         assertThat(codec.decode(Hex.bytes(hex))).isEqualTo(value);
     }
 
-    private static void refused(Codec<?> codec, String hex, String complaint) {
+    private static void refused(ProtobufCodec<?> codec, String hex, String complaint) {
         assertThatThrownBy(() -> codec.decode(Hex.bytes(hex)))
                 .isInstanceOf(CodecException.class)
                 .hasMessage(complaint);

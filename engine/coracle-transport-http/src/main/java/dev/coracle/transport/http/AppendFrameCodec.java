@@ -1,8 +1,8 @@
 package dev.coracle.transport.http;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
@@ -47,11 +47,11 @@ final class AppendFrameCodec {
     }
 
     static final class Encoder extends FrameEncoder {
-        private final Codec<Message> messages;
-        private final Codec<Entry> entries;
+        private final ProtobufCodec<Message> messages;
+        private final ProtobufCodec<Entry> entries;
         private EntryId position = NOWHERE;
 
-        Encoder(Codec<Message> messages, Codec<Entry> entries) {
+        Encoder(ProtobufCodec<Message> messages, ProtobufCodec<Entry> entries) {
             this.messages = messages;
             this.entries = entries;
         }

@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
@@ -27,7 +27,7 @@ abstract class FrameEncoder {
     abstract void encodeLinkHeartbeat(ByteBuf out);
 
     /** Appends a value to the buffer, given its encoded size. */
-    static <T> void write(Codec<T> codec, T value, int sizeBytes, ByteBuf out) {
+    static <T> void write(ProtobufCodec<T> codec, T value, int sizeBytes, ByteBuf out) {
         out.ensureWritable(sizeBytes);
         try {
             codec.measure(value).writeTo(new ByteBufOutputStream(out));

@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.raft.Message;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
@@ -14,9 +14,9 @@ final class MessageFrameCodec {
     private MessageFrameCodec() {}
 
     static final class Encoder extends FrameEncoder {
-        private final Codec<Message> codec;
+        private final ProtobufCodec<Message> codec;
 
-        Encoder(Codec<Message> codec) {
+        Encoder(ProtobufCodec<Message> codec) {
             this.codec = codec;
         }
 
@@ -33,10 +33,10 @@ final class MessageFrameCodec {
     }
 
     static final class Decoder extends FrameDecoder {
-        private final Codec<Message> codec;
+        private final ProtobufCodec<Message> codec;
         private boolean atLength = true;
 
-        Decoder(Codec<Message> codec, int maxFrameBytes) {
+        Decoder(ProtobufCodec<Message> codec, int maxFrameBytes) {
             super(Long.BYTES, maxFrameBytes);
             this.codec = codec;
         }
@@ -57,11 +57,11 @@ final class MessageFrameCodec {
 
     /** Decodes the single Raft message at the start of an HTTP body, and leaves the rest of the body unread. */
     static final class HeadDecoder extends FrameDecoder {
-        private final Codec<Message> codec;
+        private final ProtobufCodec<Message> codec;
         private final List<Message> decoded = new ArrayList<>(1);
         private boolean atLength = true;
 
-        HeadDecoder(Codec<Message> codec, int maxFrameBytes) {
+        HeadDecoder(ProtobufCodec<Message> codec, int maxFrameBytes) {
             super(Long.BYTES, maxFrameBytes);
             this.codec = codec;
         }

@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.raft.Check;
@@ -33,7 +33,7 @@ record SnapshotMessage(byte[] before, byte[] after) {
      * @param message a message whose snapshot has no data
      * @param dataBytes the size of the data
      */
-    static SnapshotMessage of(Codec<Message> codec, Message.InstallSnapshot message, int dataBytes) {
+    static SnapshotMessage of(ProtobufCodec<Message> codec, Message.InstallSnapshot message, int dataBytes) {
         byte[] encoded = codec.encode(message);
         if (dataBytes == 0) {
             // The snapshot's data is empty, so put the whole message into the second part. That part is sent only after

@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.Transport.Inbound;
 import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.node.transport.DaemonThreadFactory;
@@ -23,7 +23,7 @@ final class TransportContext {
     private static final int DISK_THREADS = 2;
 
     final HttpSettings config;
-    final Codec<Message> messages = EtcdCodec.INSTANCE.messages();
+    final ProtobufCodec<Message> messages = EtcdCodec.INSTANCE.messages();
 
     /** The single thread that handles all connections. State confined to it needs no locks. */
     final EventLoop loop;

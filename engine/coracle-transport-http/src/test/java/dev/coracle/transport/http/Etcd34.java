@@ -1,9 +1,9 @@
 package dev.coracle.transport.http;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Entry;
@@ -15,8 +15,8 @@ import java.io.IOException;
  * Messages in the bytes of etcd 3.4, only to compare with what it sent: it writes an empty snapshot into each, and does
  * not know the vote.
  */
-final class Etcd34 extends Codec<Message> {
-    static final Codec<Message> MESSAGES = new Etcd34();
+final class Etcd34 extends ProtobufCodec<Message> {
+    static final ProtobufCodec<Message> MESSAGES = new Etcd34();
 
     private Etcd34() {
         super(Presence.EXPLICIT);

@@ -7,8 +7,8 @@ import static dev.coracle.transport.tcp.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
@@ -46,9 +46,9 @@ class HostileStreamsTest {
     private static final int ROUNDS = 5_000;
     private static final int CALLS = 40;
 
-    private static final Codec<Message> MESSAGES = EtcdCodec.INSTANCE.messages();
-    private static final Codec<Batch> BATCHES = new Batch.Format(MESSAGES, 100);
-    private static final Codec<SnapshotHead> HEADS = new SnapshotHead.Format(MESSAGES);
+    private static final ProtobufCodec<Message> MESSAGES = EtcdCodec.INSTANCE.messages();
+    private static final ProtobufCodec<Batch> BATCHES = new Batch.Format(MESSAGES, 100);
+    private static final ProtobufCodec<SnapshotHead> HEADS = new SnapshotHead.Format(MESSAGES);
 
     private static final byte[] DATA = {1, 2, 3, 4, 5, 6, 7, 8};
 
@@ -73,7 +73,7 @@ class HostileStreamsTest {
         return SnapshotChunk.end(DATA.length, checksum.getValue());
     }
 
-    private static <T> void mutate(Mutations mutations, Codec<T> codec, T sample) {
+    private static <T> void mutate(Mutations mutations, ProtobufCodec<T> codec, T sample) {
         byte[] sound = codec.encode(sample);
         mutations.read(sound, ROUNDS, 64 << 10 | 200L * sound.length, bytes -> {
             try {

@@ -8,8 +8,8 @@ import static dev.coracle.transport.tcp.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.SnapshotStore;
@@ -64,9 +64,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @Tag("jdk")
 class PeerProtocolTest {
-    private static final Codec<Message> MESSAGES = EtcdCodec.INSTANCE.messages();
-    private static final Codec<Batch> BATCHES = new Batch.Format(MESSAGES, 100);
-    private static final Codec<SnapshotHead> HEADS = new SnapshotHead.Format(MESSAGES);
+    private static final ProtobufCodec<Message> MESSAGES = EtcdCodec.INSTANCE.messages();
+    private static final ProtobufCodec<Batch> BATCHES = new Batch.Format(MESSAGES, 100);
+    private static final ProtobufCodec<SnapshotHead> HEADS = new SnapshotHead.Format(MESSAGES);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final MemorySnapshotStore snapshots = new MemorySnapshotStore();

@@ -1,9 +1,9 @@
 package dev.coracle.wal.internal;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.ConfState;
@@ -15,7 +15,7 @@ import java.io.IOException;
  * The record contains the snapshot's index, term and cluster configuration. The configuration is absent in the initial
  * snapshot record of a new log, and in all records written by etcd 3.4.
  */
-public final class SnapshotRecordCodec extends Codec<SnapshotMetadata> {
+public final class SnapshotRecordCodec extends ProtobufCodec<SnapshotMetadata> {
     public static final SnapshotRecordCodec INSTANCE = new SnapshotRecordCodec();
 
     private SnapshotRecordCodec() {

@@ -1,8 +1,8 @@
 package dev.coracle.wal.internal;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.HardState;
@@ -13,7 +13,7 @@ import java.io.IOException;
  * a log entry with a corrupt type could be read as a hard state. To detect that, this codec rejects unknown fields and
  * term 0.
  */
-public final class StateRecordCodec extends Codec<HardState> {
+public final class StateRecordCodec extends ProtobufCodec<HardState> {
     public static final StateRecordCodec INSTANCE = new StateRecordCodec();
 
     private StateRecordCodec() {

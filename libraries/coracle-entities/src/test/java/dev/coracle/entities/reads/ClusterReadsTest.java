@@ -11,7 +11,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
 import dev.coracle.entities.reads.Orders.Stored;
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

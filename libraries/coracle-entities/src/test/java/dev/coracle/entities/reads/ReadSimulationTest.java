@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.entities.reads.ReadRun.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import dev.coracle.testsupport.mutants.Mutant;
 import dev.coracle.testsupport.mutants.MutantDetectionHints;
 import dev.coracle.testsupport.mutants.MutatingClassLoader;

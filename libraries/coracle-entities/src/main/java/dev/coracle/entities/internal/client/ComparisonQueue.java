@@ -2,8 +2,8 @@ package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftException;
 import dev.coracle.entities.internal.leader.ScanCapacity;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import dev.coracle.internal.requests.command.ClientEnvironment;
-import dev.coracle.internal.requests.command.EntityReadCounters;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

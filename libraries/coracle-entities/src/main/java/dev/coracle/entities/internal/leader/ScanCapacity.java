@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.RaftException;
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 

@@ -5,7 +5,7 @@ import static dev.coracle.entities.internal.leader.ScanCapacity.MAX_ACTIVE;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.foundation.extension.DecidingStateMachine;
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

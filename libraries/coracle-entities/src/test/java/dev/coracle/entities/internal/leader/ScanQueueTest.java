@@ -15,7 +15,7 @@ import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.reads.Orders;
 import dev.coracle.internal.foundation.extension.DecidingStateMachine;
-import dev.coracle.internal.requests.command.EntityReadCounters;
+import dev.coracle.internal.foundation.extension.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package dev.coracle.etcd.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.store.Op;
@@ -27,7 +27,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
             new ProtobufRequestSchema("RequestOp").bytes(1, "request_range");
 
     /** A decoder that determines whether all operations of a transaction are serializable range reads. */
-    private static final Codec<Boolean> ALL_SERIALIZABLE = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<Boolean> ALL_SERIALIZABLE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected Boolean read(ProtobufReader in) throws CodecException {
             boolean all = true;

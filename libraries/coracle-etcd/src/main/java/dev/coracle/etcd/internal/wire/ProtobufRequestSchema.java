@@ -2,8 +2,8 @@ package dev.coracle.etcd.internal.wire;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.store.internal.wire.ByteStringField;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Declares and decodes the fields of a protobuf request message. Nested messages are not decoded: they are declared as
  * byte fields, and parsed separately.
  */
-final class ProtobufRequestSchema extends Codec<ProtobufRequestSchema.Values> {
+final class ProtobufRequestSchema extends ProtobufCodec<ProtobufRequestSchema.Values> {
     private static final int MAX_FIELD_NUMBER = 8;
 
     private enum Type {

@@ -1,7 +1,7 @@
 package dev.coracle.etcd.internal.wire;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.io.IOException;
 public interface ResponseBodyWriter {
     ResponseBodyWriter EMPTY = out -> {};
 
-    Codec<ResponseBodyWriter> CODEC = new Codec<>(Presence.IMPLICIT) {
+    ProtobufCodec<ResponseBodyWriter> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ResponseBodyWriter body, ProtobufWriter out) throws IOException {
             body.writeTo(out);

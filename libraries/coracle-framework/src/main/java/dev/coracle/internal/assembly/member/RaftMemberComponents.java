@@ -22,9 +22,9 @@ import dev.coracle.internal.management.backup.BackupScheduler;
 import dev.coracle.internal.management.backup.BackupSource;
 import dev.coracle.internal.management.backup.SnapshotTaker;
 import dev.coracle.internal.management.backup.VersionRaisingSnapshotSource;
-import dev.coracle.internal.management.membership.LeadershipHandover;
 import dev.coracle.internal.management.membership.LearnerPromoter;
 import dev.coracle.internal.management.membership.MemberRemovalHandler;
+import dev.coracle.internal.management.membership.ShutdownHandover;
 import dev.coracle.internal.management.status.MemberEventCounters;
 import dev.coracle.internal.management.status.MemberReportCollector;
 import dev.coracle.internal.management.status.MemberStatusProvider;
@@ -105,7 +105,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     private final QueryRunner<C, R> queries;
     private final LocalReadService<S> reads;
 
-    private final LeadershipHandover leadership;
+    private final ShutdownHandover leadership;
     private final MemberRemovalHandler removal;
     private final RunningLeaderPreference preference;
     private final SuccessorFinder successors;
@@ -209,7 +209,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         reads = new LocalReadService<>(
                 settings.machine, schemas.storedRecords, node, requests, view, context.caller(), timer, timing);
 
-        leadership = new LeadershipHandover(node, replica, this::taskContext, resources.log, timing);
+        leadership = new ShutdownHandover(node, replica, this::taskContext, resources.log, timing);
         removal = new MemberRemovalHandler(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
         status = newStatus(counters);
         reports = new MemberReportCollector(status, context.caller(), worker, timer, timing);
@@ -621,7 +621,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         return reads;
     }
 
-    public LeadershipHandover leadership() {
+    public ShutdownHandover leadership() {
         return leadership;
     }
 

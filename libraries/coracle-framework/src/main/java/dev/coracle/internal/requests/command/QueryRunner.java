@@ -10,6 +10,7 @@ import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.EntityShardHooks;
 import dev.coracle.internal.foundation.extension.SchemaRecordingStateMachine;
 import dev.coracle.internal.foundation.future.CallbackDispatcher;
 import dev.coracle.internal.foundation.records.RecordCodecScope;

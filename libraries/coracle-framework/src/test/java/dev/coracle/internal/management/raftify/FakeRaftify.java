@@ -5,9 +5,9 @@ import dev.coracle.Journal;
 import dev.coracle.Member;
 import dev.coracle.codec.Bincode;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.InitialRole;
 import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.RaftRsCodec;
 import dev.coracle.codec.internal.RaftRsConfChangeCodec;
 import dev.coracle.codec.internal.RaftifyCodecs;
@@ -561,8 +561,8 @@ final class FakeRaftify implements AutoCloseable {
     private <Q, R> void add(
             ServerServiceDefinition.Builder service,
             String name,
-            Codec<Q> requests,
-            Codec<R> responses,
+            ProtobufCodec<Q> requests,
+            ProtobufCodec<R> responses,
             Method<Q, R> method) {
         MethodDescriptor<byte[], byte[]> descriptor = MethodDescriptor.newBuilder(OCTETS, OCTETS)
                 .setType(MethodDescriptor.MethodType.UNARY)
@@ -586,7 +586,7 @@ final class FakeRaftify implements AutoCloseable {
         });
     }
 
-    private record OneCall<R>(ServerCall<byte[], byte[]> call, Codec<R> responses) implements Call<R> {
+    private record OneCall<R>(ServerCall<byte[], byte[]> call, ProtobufCodec<R> responses) implements Call<R> {
         @Override
         public void answer(R response) {
             synchronized (call) {

@@ -2,8 +2,8 @@ package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.store.Compare;
@@ -28,7 +28,7 @@ public final class EtcdOperationCodec {
 
     private EtcdOperationCodec() {}
 
-    public static final Codec<Op.Get> GET = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Op.Get> GET = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Get get, ProtobufWriter out) throws IOException {
             ByteStringField.write(out, 1, get.span().key());
@@ -83,7 +83,7 @@ public final class EtcdOperationCodec {
         }
     };
 
-    public static final Codec<Op.Put> PUT = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Op.Put> PUT = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Put put, ProtobufWriter out) throws IOException {
             ByteStringField.write(out, 1, put.key());
@@ -120,7 +120,7 @@ public final class EtcdOperationCodec {
         }
     };
 
-    public static final Codec<Op.Delete> DELETE = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Op.Delete> DELETE = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Delete delete, ProtobufWriter out) throws IOException {
             ByteStringField.write(out, 1, delete.span().key());
@@ -145,7 +145,7 @@ public final class EtcdOperationCodec {
         }
     };
 
-    private static final Codec<Op.Add> ADD = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<Op.Add> ADD = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Op.Add add, ProtobufWriter out) throws IOException {
             ByteStringField.write(out, 1, add.key());
@@ -171,7 +171,7 @@ public final class EtcdOperationCodec {
      * The codec of a transaction's condition. The operand fields form a protobuf oneof, so the last one in the input
      * wins. That operand is used only if it matches the field that the condition compares.
      */
-    private static final Codec<Compare> COMPARE = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<Compare> COMPARE = new ProtobufCodec<>(Presence.IMPLICIT) {
         private static final int FIRST_OPERAND = 4;
 
         @Override
@@ -220,10 +220,10 @@ public final class EtcdOperationCodec {
         }
     };
 
-    public static final Codec<Op.Txn> TXN = new TxnCodec(0);
+    public static final ProtobufCodec<Op.Txn> TXN = new TxnCodec(0);
 
-    private static final class TxnCodec extends Codec<Op.Txn> {
-        private final Codec<Op> operations;
+    private static final class TxnCodec extends ProtobufCodec<Op.Txn> {
+        private final ProtobufCodec<Op> operations;
 
         TxnCodec(int depth) {
             super(Presence.IMPLICIT);
@@ -270,7 +270,7 @@ public final class EtcdOperationCodec {
         }
     }
 
-    private static final class OpCodec extends Codec<Op> {
+    private static final class OpCodec extends ProtobufCodec<Op> {
         private final int depth;
 
         OpCodec(int depth) {

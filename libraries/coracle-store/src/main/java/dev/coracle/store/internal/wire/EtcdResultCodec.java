@@ -2,8 +2,8 @@ package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.store.Event;
@@ -18,7 +18,7 @@ import java.util.List;
 public final class EtcdResultCodec {
     private static final int OP_ADD = 1000;
 
-    public static final Codec<KeyValue> ENTRY = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<KeyValue> ENTRY = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(KeyValue entry, ProtobufWriter out) throws IOException {
             ByteStringField.write(out, 1, entry.key());
@@ -52,7 +52,7 @@ public final class EtcdResultCodec {
         }
     };
 
-    public static final Codec<Event> EVENT = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<Event> EVENT = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Event event, ProtobufWriter out) throws IOException {
             out.bool(1, event.isDeletion());
@@ -78,7 +78,7 @@ public final class EtcdResultCodec {
     };
 
     /** The codec of a {@code ResponseHeader} that has only a revision. */
-    private static final Codec<Long> REVISION = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<Long> REVISION = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Long revision, ProtobufWriter out) throws IOException {
             out.int64(3, revision);
@@ -99,7 +99,7 @@ public final class EtcdResultCodec {
     };
 
     /** The codec of a {@code TxnResponse}. */
-    static final Codec<Result> TXN = new ResponseCodec(4, 0);
+    static final ProtobufCodec<Result> TXN = new ResponseCodec(4, 0);
 
     private EtcdResultCodec() {}
 
@@ -130,10 +130,10 @@ public final class EtcdResultCodec {
         }
     }
 
-    private static final Codec<Result> OPERATION = new OperationCodec(0);
+    private static final ProtobufCodec<Result> OPERATION = new OperationCodec(0);
 
     /** The codec of a {@code ResponseOp}, in which the field number identifies the kind of result. */
-    private static final class OperationCodec extends Codec<Result> {
+    private static final class OperationCodec extends ProtobufCodec<Result> {
         private final int depth;
 
         OperationCodec(int depth) {
@@ -178,7 +178,7 @@ public final class EtcdResultCodec {
      * A codec for etcd's responses to key operations. It writes any kind of response, but reads only the kind that is
      * passed to the constructor. {@code kind} is that response's field number in etcd's {@code ResponseOp} message.
      */
-    private static final class ResponseCodec extends Codec<Result> {
+    private static final class ResponseCodec extends ProtobufCodec<Result> {
         private final int kind;
         private final int depth;
 

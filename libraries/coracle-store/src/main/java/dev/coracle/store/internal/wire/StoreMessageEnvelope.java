@@ -2,8 +2,8 @@ package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.store.Event;
@@ -99,7 +99,7 @@ final class StoreMessageEnvelope {
      * The protobuf codec for the envelope. Unlike a proto3 codec, it does not omit empty byte strings, because a byte
      * string's position in the list determines its meaning.
      */
-    private static final Codec<StoreMessageEnvelope> CODEC = new Codec<>(Presence.EXPLICIT) {
+    private static final ProtobufCodec<StoreMessageEnvelope> CODEC = new ProtobufCodec<>(Presence.EXPLICIT) {
         @Override
         protected void write(StoreMessageEnvelope message, ProtobufWriter out) throws IOException {
             out.uint64(KIND, message.kind);

@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Check;
@@ -164,8 +164,8 @@ final class StoreRequestSchema {
         return new Found(scan.level, scan.unknown);
     }
 
-    /** One scan of one request. It extends {@code Codec} only to get access to a protobuf reader. */
-    private static final class Scan extends Codec<Boolean> {
+    /** One scan of one request. It extends {@code ProtobufCodec} only to get access to a protobuf reader. */
+    private static final class Scan extends ProtobufCodec<Boolean> {
         /**
          * The type of the protobuf message that {@link #read} will scan next. It is a field because {@code read} cannot
          * take an extra parameter.

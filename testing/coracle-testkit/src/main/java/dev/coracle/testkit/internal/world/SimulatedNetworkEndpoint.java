@@ -2,8 +2,8 @@ package dev.coracle.testkit.internal.world;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Dialect;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.node.SnapshotStore;
@@ -48,7 +48,8 @@ final class SimulatedNetworkEndpoint {
     private static final long ALL_GROUPS = -1;
 
     private static final Connection CONNECTION = new Connection(null, null);
-    private static final Codec<Message> CODEC = MessageCodec.of(Dialect.NATIVE).messages();
+    private static final ProtobufCodec<Message> CODEC =
+            MessageCodec.of(Dialect.NATIVE).messages();
 
     /**
      * A batch of encoded Raft messages for the peer {@code to}, organized by Raft group. On a multi-group host, the

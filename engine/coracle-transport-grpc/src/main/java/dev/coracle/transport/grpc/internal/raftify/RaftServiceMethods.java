@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
@@ -20,7 +20,7 @@ public final class RaftServiceMethods {
     static final String SERVICE = "raft_service.RaftService";
 
     /** A method with the codecs of its request and of its response. */
-    public record Typed<Q, R>(GrpcMethods.Method method, Codec<Q> request, Codec<R> response) {}
+    public record Typed<Q, R>(GrpcMethods.Method method, ProtobufCodec<Q> request, ProtobufCodec<R> response) {}
 
     public static final Typed<RequestIdArgs, RequestIdResponse> REQUEST_ID =
             typed("RequestId", RaftifyCodecs.REQUEST_ID_ARGS, RaftifyCodecs.REQUEST_ID_RESPONSE);
@@ -49,7 +49,7 @@ public final class RaftServiceMethods {
 
     private RaftServiceMethods() {}
 
-    private static <Q, R> Typed<Q, R> typed(String name, Codec<Q> request, Codec<R> response) {
+    private static <Q, R> Typed<Q, R> typed(String name, ProtobufCodec<Q> request, ProtobufCodec<R> response) {
         return new Typed<>(unary(name), request, response);
     }
 

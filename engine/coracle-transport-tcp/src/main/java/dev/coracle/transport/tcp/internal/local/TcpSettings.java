@@ -4,8 +4,8 @@ import static dev.coracle.node.transport.TransportSettingsValidator.present;
 import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.transport.TransportSettings;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
@@ -105,7 +105,7 @@ public final class TcpSettings extends TransportSettings {
         return host ? ALL_GROUPS : group;
     }
 
-    public Codec<Message> messageCodec() {
+    public ProtobufCodec<Message> messageCodec() {
         return MessageCodec.of(dialect).messages();
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.transport.tcp.internal.streams;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
@@ -54,7 +54,7 @@ public final class InboundStream {
     private final SingleThreadScheduler scheduler;
     private final PeerHandshakeValidator admission;
     private final InboundStreams streams;
-    private final Codec<Batch> batchCodec;
+    private final ProtobufCodec<Batch> batchCodec;
     private final MultiGroupBatchCodec hostCodec;
     private final ServerFrameStream call;
     private final AcceptedConnection caller;

@@ -1,6 +1,6 @@
 package dev.coracle.transport.tcp.internal.streams;
 
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.tcp.internal.local.LocalGroupRegistration;
@@ -56,7 +56,7 @@ public abstract class PeerLink {
     protected final TcpSettings config;
 
     final SingleThreadScheduler scheduler;
-    protected final Codec<Message> messageCodec;
+    protected final ProtobufCodec<Message> messageCodec;
     final long peer;
     protected final SerialExecutor serial;
     final SendQueue queue;

@@ -1,6 +1,6 @@
 package dev.coracle.transport.tcp.internal.streams;
 
-import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.node.transport.SendQueueLimiter;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.tcp.internal.local.InboundMessageDispatcher;
@@ -22,7 +22,7 @@ public final class SingleGroupSendQueue implements SendQueue {
     private final InboundMessageDispatcher inbox;
     private final long peer;
     private final SendQueueLimiter backlog;
-    private final Codec<Batch> batchCodec;
+    private final ProtobufCodec<Batch> batchCodec;
 
     // Used by the node's loop thread only.
     private List<Queued> outbox = new ArrayList<>();

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Message;
@@ -41,11 +41,11 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes, long
      * The codec for batches. It encodes their Raft messages with the given message codec, which determines the wire
      * format (dialect).
      */
-    public static final class Format extends Codec<Batch> {
-        private final Codec<Message> codec;
+    public static final class Format extends ProtobufCodec<Batch> {
+        private final ProtobufCodec<Message> codec;
         private final int maxMessages;
 
-        public Format(Codec<Message> codec, int maxMessages) {
+        public Format(ProtobufCodec<Message> codec, int maxMessages) {
             super(Presence.IMPLICIT);
             this.codec = codec;
             this.maxMessages = maxMessages;

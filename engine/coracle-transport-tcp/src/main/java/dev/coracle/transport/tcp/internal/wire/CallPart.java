@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
@@ -133,7 +133,7 @@ public record CallPart(
         return StatusCode.of(code).withText(text);
     }
 
-    private static final Codec<CallPart> PART = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<CallPart> PART = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(CallPart part, ProtobufWriter out) throws IOException {
             out.uint64(1, part.number);
@@ -178,7 +178,7 @@ public record CallPart(
     };
 
     /** The codec for the list of requests or responses in one frame. */
-    public static final Codec<List<CallPart>> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<List<CallPart>> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(List<CallPart> parts, ProtobufWriter out) throws IOException {
             for (CallPart part : parts) {

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Bytes;
@@ -28,7 +28,7 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload, St
         return clusterId == other.clusterId && from == other.from && clusterKind.equals(other.clusterKind);
     }
 
-    public static final Codec<CallRequest> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<CallRequest> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(CallRequest request, ProtobufWriter out) throws IOException {
             out.uint64(1, request.clusterId);

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.transport.tcp.internal.spi.Handshake;
@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The wire format of a {@link Handshake}. */
-public final class HandshakeCodec extends Codec<Handshake> {
-    public static final Codec<Handshake> INSTANCE = new HandshakeCodec();
+public final class HandshakeCodec extends ProtobufCodec<Handshake> {
+    public static final ProtobufCodec<Handshake> INSTANCE = new HandshakeCodec();
 
     /**
      * The magic number that identifies a handshake: "Coracle" and a zero byte. Any other value indicates a different

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.transport.tcp.internal.spi.Handshake;
@@ -18,7 +18,7 @@ import java.io.IOException;
  */
 public record HandshakeReply(Verdict verdict, long incarnation) {
 
-    public static final Codec<HandshakeReply> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<HandshakeReply> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(HandshakeReply reply, ProtobufWriter out) throws IOException {
             out.uint64(1, reply.verdict.isAccepted() ? 0 : numberOf(reply.verdict.code()));

@@ -1,7 +1,7 @@
 package dev.coracle.transport.tcp.internal.wire;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Measured;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ public interface LazilySerializedPayload {
     default void release() {}
 
     /** Returns a payload that encodes {@code value} with {@code codec}. */
-    static <T> LazilySerializedPayload of(Codec<T> codec, T value) {
+    static <T> LazilySerializedPayload of(ProtobufCodec<T> codec, T value) {
         return of(codec, value, () -> {});
     }
 
@@ -42,7 +42,7 @@ public interface LazilySerializedPayload {
      * Returns a payload that encodes {@code value} with {@code codec}, and runs the given action when {@link #release}
      * is called.
      */
-    static <T> LazilySerializedPayload of(Codec<T> codec, T value, Runnable release) {
+    static <T> LazilySerializedPayload of(ProtobufCodec<T> codec, T value, Runnable release) {
         Measured<T> measured = codec.measure(value);
         return new LazilySerializedPayload() {
             @Override

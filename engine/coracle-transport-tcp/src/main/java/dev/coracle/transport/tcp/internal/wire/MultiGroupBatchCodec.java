@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Message;
@@ -14,11 +14,11 @@ import java.util.List;
  * The codec for a frame between two multi-group hosts, which contains message batches of many Raft groups. A frame may
  * contain several batches of the same group, and their order is preserved.
  */
-public final class MultiGroupBatchCodec extends Codec<List<Batch>> {
+public final class MultiGroupBatchCodec extends ProtobufCodec<List<Batch>> {
     /** An upper bound on the encoded size of a batch, excluding the size of its contents. */
     public static final int BATCH_OVERHEAD_BYTES = 40;
 
-    private final Codec<Batch> codec;
+    private final ProtobufCodec<Batch> codec;
     private final int maxMessages;
 
     /**
@@ -27,7 +27,7 @@ public final class MultiGroupBatchCodec extends Codec<List<Batch>> {
      * @param maxMessages the maximum number of items in a frame. Each Raft message, each note (auxiliary data sent
      *     along with the messages) and each empty batch counts as one item
      */
-    public MultiGroupBatchCodec(Codec<Message> messages, int maxMessages) {
+    public MultiGroupBatchCodec(ProtobufCodec<Message> messages, int maxMessages) {
         super(Presence.IMPLICIT);
         this.codec = new Batch.Format(messages, maxMessages);
         this.maxMessages = maxMessages;

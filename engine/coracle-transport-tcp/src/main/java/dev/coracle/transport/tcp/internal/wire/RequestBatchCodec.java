@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Bytes;
@@ -22,7 +22,7 @@ public final class RequestBatchCodec {
 
     private record Request(int kind, Bytes payload) {}
 
-    private static final Codec<Request> REQUEST = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<Request> REQUEST = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Request request, ProtobufWriter out) throws IOException {
             out.uint64(1, request.kind);
@@ -47,7 +47,7 @@ public final class RequestBatchCodec {
         }
     };
 
-    private static final Codec<List<CallRequest>> SECTION = new Codec<>(Presence.IMPLICIT) {
+    private static final ProtobufCodec<List<CallRequest>> SECTION = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(List<CallRequest> section, ProtobufWriter out) throws IOException {
             CallRequest head = section.get(0);
@@ -87,7 +87,7 @@ public final class RequestBatchCodec {
         }
     };
 
-    public static final Codec<List<CallRequest>> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<List<CallRequest>> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(List<CallRequest> requests, ProtobufWriter out) throws IOException {
             int start = 0;

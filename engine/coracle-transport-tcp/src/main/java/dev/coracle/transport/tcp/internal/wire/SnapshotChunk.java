@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.nio.ByteBuffer;
 public record SnapshotChunk(ByteBuffer data, boolean end, long checksum, long position) {
     private static final ByteBuffer NO_DATA = ByteBuffer.allocate(0);
 
-    public static final Codec<SnapshotChunk> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<SnapshotChunk> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(SnapshotChunk chunk, ProtobufWriter out) throws IOException {
             out.bytes(1, chunk.data.array(), chunk.data.arrayOffset() + chunk.data.position(), chunk.data.remaining());

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Message;
@@ -27,10 +27,10 @@ public record SnapshotHead(Handshake handshake, Message message, long sizeBytes,
      * The codec for a {@code SnapshotHead}. It encodes the Raft message with the given message codec, which determines
      * the wire format (dialect).
      */
-    public static final class Format extends Codec<SnapshotHead> {
-        private final Codec<Message> codec;
+    public static final class Format extends ProtobufCodec<SnapshotHead> {
+        private final ProtobufCodec<Message> codec;
 
-        public Format(Codec<Message> codec) {
+        public Format(ProtobufCodec<Message> codec) {
             super(Presence.IMPLICIT);
             this.codec = codec;
         }

@@ -1,8 +1,8 @@
 package dev.coracle.transport.tcp.internal.wire;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import java.io.IOException;
  * @param checksum the CRC32C of those bytes
  */
 public record SnapshotReply(HandshakeReply handshake, long heldBytes, long checksum) {
-    public static final Codec<SnapshotReply> CODEC = new Codec<>(Presence.IMPLICIT) {
+    public static final ProtobufCodec<SnapshotReply> CODEC = new ProtobufCodec<>(Presence.IMPLICIT) {
         @Override
         protected void write(SnapshotReply reply, ProtobufWriter out) throws IOException {
             out.message(1, HandshakeReply.CODEC, reply.handshake);

@@ -5,8 +5,8 @@ import static dev.coracle.contracts.TransportContract.heartbeat;
 import static dev.coracle.transport.tcp.TcpTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.ProtobufCodec;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
@@ -59,7 +59,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("jdk")
 public class FrameConnectionTest {
     private static final long SEED = 20_261_220;
-    private static final Codec<Batch> BATCHES = new Batch.Format(EtcdCodec.INSTANCE.messages(), 100);
+    private static final ProtobufCodec<Batch> BATCHES = new Batch.Format(EtcdCodec.INSTANCE.messages(), 100);
 
     private Security security = Security.PLAINTEXT;
 

@@ -15,11 +15,11 @@ import java.util.Objects;
  *
  * @param <T> the immutable type of the values
  */
-public abstract class Codec<T> {
+public abstract class ProtobufCodec<T> {
     private final Presence presence;
 
     /** Creates a codec with the given rule for writing fields that have default values. */
-    protected Codec(Presence presence) {
+    protected ProtobufCodec(Presence presence) {
         this.presence = presence;
     }
 

@@ -1,4 +1,4 @@
-package dev.coracle.internal.requests.command;
+package dev.coracle.internal.foundation.extension;
 
 import dev.coracle.effects.Topic;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-package dev.coracle.internal.requests.command;
+package dev.coracle.internal.foundation.extension;
 
 import java.util.concurrent.atomic.LongAdder;
 

@@ -19,14 +19,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Gives up this member's leadership: on request, or before the member closes. */
-public final class LeadershipHandover {
+public final class ShutdownHandover {
     private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final MemberLogger log;
     private final MemberTiming timing;
 
-    public LeadershipHandover(
+    public ShutdownHandover(
             DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
