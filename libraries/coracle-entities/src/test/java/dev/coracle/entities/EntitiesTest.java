@@ -236,15 +236,30 @@ class EntitiesTest {
     }
 
     @Test
+    void eachMethodOfAClientThrowsForAnInvalidKey() {
+        String bad = "k".repeat(257);
+        Entities<Account> accounts = bank.entities(TYPE);
+        List.<Runnable>of(
+                        () -> accounts.of(bad),
+                        () -> accounts.list(bad, 1),
+                        () -> accounts.where("cents", 1L).list(bad, 1),
+                        () -> admin.inspect(bad),
+                        () -> admin.inspectAsJson(bad),
+                        () -> admin.keys(bad, 1))
+                .forEach(call -> assertThatThrownBy(call::run).isInstanceOf(Entities.InvalidKeyException.class));
+    }
+
+    @Test
     void anInvalidKeyInARuleIsTheCallersMistakeButParksATimer() {
         for (Run bad : List.of(
                 rule(account -> account.send(TYPE, "", new Book(1))),
                 rule(account -> account.table(NOTES).get("k".repeat(257))),
+                rule(account -> account.cancelTask("k".repeat(201))),
                 rule(account -> account.cancel("\ud800")))) {
             assertThatThrownBy(ann.call(bad)::join).hasRootCauseInstanceOf(Entities.InvalidKeyException.class);
             run(account -> account.schedule(bad.toString(), account.now(), bad));
         }
-        assertThat(parked()).hasSize(3);
+        assertThat(parked()).hasSize(4);
     }
 
     record Cart(List<String> items) {

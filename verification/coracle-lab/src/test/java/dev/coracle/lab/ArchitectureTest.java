@@ -20,9 +20,11 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -253,6 +255,28 @@ class ArchitectureTest {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
         }
+    }
+
+    /** The API creates its implementation, so some cycle is unavoidable. A nested class counts as its outer class. */
+    @Test
+    void noCycleOfEntitiesHasMoreThan70Classes() {
+        Map<String, Set<String>> reached = new HashMap<>();
+        MAIN.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .filter(use -> use.getTargetClass().getPackageName().startsWith(ROOT + ".entities"))
+                .forEach(use -> reached.computeIfAbsent(outerName(use.getOriginClass()), name -> new HashSet<>())
+                        .add(outerName(use.getTargetClass())));
+        reached.forEach((via, beyond) ->
+                reached.values().stream().filter(set -> set.contains(via)).forEach(set -> set.addAll(beyond)));
+
+        assertThat(reached).isNotEmpty();
+        reached.forEach((name, targets) -> assertThat(targets.stream()
+                        .filter(target -> reached.getOrDefault(target, Set.of()).contains(name)))
+                .hasSizeLessThanOrEqualTo(70));
+    }
+
+    private static String outerName(JavaClass type) {
+        return type.getBaseComponentType().getName().replaceFirst("\\$.*", "");
     }
 
     @Test

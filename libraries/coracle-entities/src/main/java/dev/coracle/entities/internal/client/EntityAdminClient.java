@@ -5,13 +5,13 @@ import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
+import dev.coracle.entities.internal.rule.KeyArguments;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import java.util.List;
@@ -28,7 +28,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     @Override
     public CompletableFuture<EntityReport> inspect(String key) {
         return send(
-                key,
+                KeyArguments.entityKey(key),
                 new ShardRequest.Inspect(key, EntityValueCodec.REPORTS.checksum()),
                 answer -> EntityValueCodec.REPORTS.read(answer.orThrow(), answer));
     }
@@ -36,7 +36,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     @Override
     public CompletableFuture<List<String>> inspectAsJson(String key) {
         return send(
-                        EntityStringValidator.entityKey(key),
+                        KeyArguments.entityKey(key),
                         new ExportImportRequest.ReadStatus(),
                         answer -> ExportImportRequest.Status.CODEC.decode(answer.orThrow()))
                 .thenCompose(status -> send(
@@ -56,7 +56,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                         null,
                         (cursor, count) -> new ShardRequest.ListStates(cursor, count, 0, 1),
                         RowKeys::entityOfState)
-                .page(after, limit, (key, state) -> router.shardOf(key));
+                .page(KeyArguments.cursor(after), limit, (key, state) -> router.shardOf(key));
     }
 
     @Override

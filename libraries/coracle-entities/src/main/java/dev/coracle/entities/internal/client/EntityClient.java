@@ -7,10 +7,11 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Query;
-import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.rule.KeyArguments;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.RecordBytecode;
 import dev.coracle.entities.internal.schema.SchemaVersion;
@@ -63,7 +64,7 @@ public final class EntityClient<S> implements Entities<S> {
 
     @Override
     public EntityRef<S> of(String key) {
-        return new Ref(EntityStringValidator.entityKey(key));
+        return new Ref(KeyArguments.entityKey(key));
     }
 
     @Override
@@ -75,7 +76,7 @@ public final class EntityClient<S> implements Entities<S> {
                         (cursor, count) -> new ShardRequest.ListStates(
                                 cursor, count, schema.states().checksum(), version.state.schema.id),
                         RowKeys::entityOfState)
-                .page(after, limit, (key, row) -> version.state.<S>read(row.value(), row));
+                .page(KeyArguments.cursor(after), limit, (key, row) -> version.state.<S>read(row.value(), row));
     }
 
     @Override
@@ -160,7 +161,13 @@ public final class EntityClient<S> implements Entities<S> {
                     input.apply(type.schema().inline(schema.requests().encode(request)), type.result()),
                     mode,
                     timeout,
-                    answer -> type.<R>readResult(answer));
+                    answer -> {
+                        RequestFailureReason problem = answer.problem();
+                        if (problem != null && problem.kind() == RequestFailureReason.Kind.INVALID_KEY) {
+                            throw problem.exception(new Entities.InvalidKeyException(problem.text()));
+                        }
+                        return type.<R>readResult(answer);
+                    });
         }
 
         @Override

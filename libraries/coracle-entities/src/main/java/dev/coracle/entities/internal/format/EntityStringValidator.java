@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.coracle.entities.Entities;
 import dev.coracle.entities.Page;
 import dev.coracle.node.text.LogText;
 import java.util.Objects;
@@ -46,12 +45,12 @@ public final class EntityStringValidator {
         }
         byte[] bytes = key.getBytes(UTF_8);
         if (bytes.length < minBytes || bytes.length > MAX_KEY_BYTES) {
-            throw new Entities.InvalidKeyException(
+            throw new IllegalArgumentException(
                     field + ": " + quoted(key) + " has " + bytes.length + " bytes, must have " + minBytes + " to "
                             + MAX_KEY_BYTES + "; use an id, or a hash of a longer text");
         }
         if (!new String(bytes, UTF_8).equals(key)) {
-            throw new Entities.InvalidKeyException(
+            throw new IllegalArgumentException(
                     field + ": " + quoted(key) + " has half of a surrogate pair, and must be valid Unicode");
         }
     }

@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.RaftException;
-import dev.coracle.entities.Entities;
 import dev.coracle.entities.Refusal;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reason why a command or query has failed. The failed request has changed nothing.
@@ -44,6 +44,11 @@ public record RequestFailureReason(Kind kind, String code, String text) {
 
     /** Returns the exception with which the caller's future fails. */
     public RaftException exception() {
+        return exception(isRefusal() ? refusal() : null);
+    }
+
+    /** Returns the exception with which the caller's future fails, with the given cause. */
+    public RaftException exception(@Nullable Throwable cause) {
         RaftException.Kind told = switch (kind) {
             case REFUSED, UNDECODABLE, INVALID_KEY -> RaftException.Kind.REFUSED;
             case THREW -> RaftException.Kind.APPLICATION;
@@ -54,7 +59,7 @@ public record RequestFailureReason(Kind kind, String code, String text) {
                 kind == Kind.UNDECODABLE ? RaftException.Certainty.RETRY : RaftException.Certainty.NOT_DONE,
                 null,
                 text,
-                isRefusal() ? refusal() : kind == Kind.INVALID_KEY ? new Entities.InvalidKeyException(text) : null);
+                cause);
     }
 
     @Override

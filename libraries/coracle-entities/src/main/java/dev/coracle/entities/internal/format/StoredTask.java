@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
-import dev.coracle.entities.Entities;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -75,7 +74,7 @@ public record StoredTask(
     public static void checkName(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         if (bytes < 1 || bytes > MAX_NAME_BYTES) {
-            throw new Entities.InvalidKeyException("the name of a task: " + EntityStringValidator.quoted(name) + " has "
+            throw new IllegalArgumentException("the name of a task: " + EntityStringValidator.quoted(name) + " has "
                     + bytes + " bytes, must have 1 to " + MAX_NAME_BYTES + "; use an id, or a hash of a longer text");
         }
         EntityStringValidator.checkKey("the name of a task", name, 1);

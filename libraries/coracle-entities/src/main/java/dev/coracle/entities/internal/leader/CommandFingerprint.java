@@ -7,7 +7,6 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.util.List;
@@ -35,7 +34,7 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
 
     private static CommandFingerprint inOwnSchema(byte[] request, ShardSchemas schemas) {
         CommandFingerprint sent = asSent(request, schemas);
-        SchemaVersion.RequestClass own = schemas.own.classNamed(EntityRequestTypeRegistry.classOf(sent.command));
+        SchemaVersion.RequestClass own = schemas.own.classNamed(new SchemaTaggedValue(sent.command).className());
         if (own != null
                 && schemas.own.requests.conversionFrom(sent.schema, Mode.STRICT).isPositional()) {
             return new CommandFingerprint(sent.command, own.schema());

@@ -5,7 +5,7 @@ import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
-import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ record PendingTimerOrMessage(
     }
 
     String commandClass() {
-        return EntityRequestTypeRegistry.classOf(command);
+        return new SchemaTaggedValue(command).className();
     }
 
     /** Returns true if this job had failed or was paused, and an operator has requested that it run again. */

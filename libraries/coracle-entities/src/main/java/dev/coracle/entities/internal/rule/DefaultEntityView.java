@@ -4,6 +4,7 @@ import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rows.RowSource;
@@ -69,7 +70,18 @@ class DefaultEntityView<S> implements EntityView<S> {
 
     @Override
     public final <T> T service(Class<T> type) {
-        return scope.service(type, services);
+        scope.requireInside();
+        if (!services.isReady(type)) {
+            throw scope.awaitService(type);
+        }
+        T service = services.service(type);
+        if (service == null) {
+            throw scope.fail(
+                    RequestFailureReason.Kind.THREW,
+                    "service: the leader has no " + type.getName()
+                            + "; register one with EntityHost.service or TestEntities.service, or declare it as a bean");
+        }
+        return service;
     }
 
     final <K, V> EntityTableRangeView.Place<K, V> place(Table<K, V> table) {

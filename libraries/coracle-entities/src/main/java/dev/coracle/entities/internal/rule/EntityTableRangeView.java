@@ -108,6 +108,9 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
 
     final byte[] rowOf(K key) {
         place.check.run();
+        if (key instanceof String text) {
+            KeyArguments.check("the key of a row", text, 0);
+        }
         return place.table.rowOf(place.prefix, key);
     }
 

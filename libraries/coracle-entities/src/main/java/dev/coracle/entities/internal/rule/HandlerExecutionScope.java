@@ -3,7 +3,6 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.rows.RowSource;
-import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.io.UncheckedIOException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -63,23 +62,12 @@ public final class HandlerExecutionScope implements RowSource {
         }
     }
 
-    /** Returns a service of the host. Fails the execution if the service is missing or is not ready. */
-    <T> T service(Class<T> type, ServiceAndTaskHandlerRegistry services) {
-        requireInside();
-        if (!services.isReady(type)) {
-            awaitedService = type;
-            throw fail(
-                    RequestFailureReason.Kind.UNDECODABLE,
-                    "the leader has not finished creating the service " + type.getName() + ", or has shut it down");
-        }
-        T service = services.service(type);
-        if (service == null) {
-            throw fail(
-                    RequestFailureReason.Kind.THREW,
-                    "service: the leader has no " + type.getName()
-                            + "; register one with EntityHost.service or TestEntities.service, or declare it as a bean");
-        }
-        return service;
+    /** Fails the execution because a service is not ready, and returns an exception to throw in order to end it. */
+    RuntimeException awaitService(Class<?> type) {
+        awaitedService = type;
+        return fail(
+                RequestFailureReason.Kind.UNDECODABLE,
+                "the leader has not finished creating the service " + type.getName() + ", or has shut it down");
     }
 
     /**

@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Query;
-import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.HashMap;
@@ -67,11 +66,6 @@ public final class EntityRequestTypeRegistry {
             }
         }
         return List.of();
-    }
-
-    /** Returns the simple class name of an encoded request, as described for {@link SchemaTaggedValue#className}. */
-    public static String classOf(byte[] request) {
-        return new SchemaTaggedValue(request).className();
     }
 
     /** Returns the sorted simple names of the command classes. */

@@ -159,7 +159,7 @@ public final class ShardSchemas {
         if (own.sharedMigrations.isEmpty()) {
             return false;
         }
-        String name = EntityRequestTypeRegistry.classOf(request);
+        String name = new SchemaTaggedValue(request).className();
         return recorded.classNamed(name) == null && own.convertsRemovedCommand(name);
     }
 
@@ -168,7 +168,7 @@ public final class ShardSchemas {
     }
 
     public static String roleOfRequest(byte[] request) {
-        return SchemaHistory.REQUEST + EntityRequestTypeRegistry.classOf(request);
+        return SchemaHistory.REQUEST + new SchemaTaggedValue(request).className();
     }
 
     /**
@@ -177,7 +177,7 @@ public final class ShardSchemas {
      * caller's.
      */
     public String untaggedNameOf(byte[] request) {
-        String name = EntityRequestTypeRegistry.classOf(request);
+        String name = new SchemaTaggedValue(request).className();
         if (recorded.untagged(SchemaHistory.REQUEST + name) != null) {
             return name;
         }

@@ -1,5 +1,8 @@
 package dev.coracle.entities.internal.schema;
 
+import static dev.coracle.entities.internal.schema.VersionedCodec.refuse;
+import static dev.coracle.entities.internal.schema.VersionedCodec.refuseRenames;
+
 import dev.coracle.entities.internal.conversion.ConversionFacts;
 import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.MissingRevisionCheck;
@@ -11,7 +14,6 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -250,20 +252,5 @@ public final class ShardValueReader {
                                 role.conversionOf(entry, key.mode),
                                 // Deployments are checked only against live schemas, but callers may send retired ones.
                                 recorded.checkOfRetired(role).refusalsOf(entry))));
-    }
-
-    static void refuseRenames(SchemaToSchemaValueConverter conversion, Collection<ReplacedField> accepted) {
-        if (!conversion.assumedRenames.isEmpty()) {
-            refuse(conversion
-                    .renamesOtherThan(accepted)
-                    .map(ReplacedField::refusal)
-                    .toList());
-        }
-    }
-
-    static void refuse(Collection<String> reasons) {
-        if (!reasons.isEmpty()) {
-            throw new IllegalArgumentException(String.join(". ", reasons));
-        }
     }
 }

@@ -88,10 +88,10 @@ final class TopicHistory {
         Entry entry = history.find(writerId);
         SchemaToSchemaValueConverter conversion =
                 entry == null ? codec.conversionFrom(writer, Mode.STRICT) : history.conversionOf(entry);
-        ShardValueReader.refuse(entry == null ? conversion.ambiguities.possiblyNewer : check.refusalsOf(entry));
-        ShardValueReader.refuse(conversion.ambiguities.forgottenRevisions);
+        VersionedCodec.refuse(entry == null ? conversion.ambiguities.possiblyNewer : check.refusalsOf(entry));
+        VersionedCodec.refuse(conversion.ambiguities.forgottenRevisions);
         if (entry == null) {
-            ShardValueReader.refuseRenames(conversion, List.of());
+            VersionedCodec.refuseRenames(conversion, List.of());
         }
         return conversion;
     }

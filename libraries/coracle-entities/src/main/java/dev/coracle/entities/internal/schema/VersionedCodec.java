@@ -9,6 +9,7 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardResponse;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -130,7 +131,7 @@ public final class VersionedCodec {
         }
         // The leader's schema declares the renames that its shard has accepted.
         ValueSchema writer = ValueSchema.of(tagged);
-        ShardValueReader.refuseRenames(conversionFrom(writer, Mode.LENIENT), List.of());
+        refuseRenames(conversionFrom(writer, Mode.LENIENT), List.of());
         return (T) decode(tagged.value(), writer, Mode.LENIENT);
     }
 
@@ -139,10 +140,25 @@ public final class VersionedCodec {
         SchemaTaggedValue tagged = new SchemaTaggedValue(value);
         if (tagged.isInline()) {
             SchemaToSchemaValueConverter conversion = conversionFrom(ValueSchema.of(tagged), Mode.LENIENT);
-            ShardValueReader.refuse(conversion.replacedFields.stream()
+            refuse(conversion.replacedFields.stream()
                     .map(ReplacedField::refusal)
                     .toList());
-            ShardValueReader.refuse(conversion.ambiguities.possiblyNewer);
+            refuse(conversion.ambiguities.possiblyNewer);
+        }
+    }
+
+    static void refuseRenames(SchemaToSchemaValueConverter conversion, Collection<ReplacedField> accepted) {
+        if (!conversion.assumedRenames.isEmpty()) {
+            refuse(conversion
+                    .renamesOtherThan(accepted)
+                    .map(ReplacedField::refusal)
+                    .toList());
+        }
+    }
+
+    static void refuse(Collection<String> reasons) {
+        if (!reasons.isEmpty()) {
+            throw new IllegalArgumentException(String.join(". ", reasons));
         }
     }
 }
