@@ -161,15 +161,12 @@ class ArchitectureTest {
     @Test
     void thePictureOfTheLayersShowsTheFrameworksPackagesInOrder() throws IOException {
         List<String> bottomUp = new ArrayList<>();
-        Pattern.compile("(?m)^  \\d \\w+ +(.*)$")
+        Pattern.compile("(?m)^  ([a-z]\\w+(?:  [a-z]+)?)(?: {3,}.*)?$")
                 .matcher(architecture())
                 .results()
                 .forEach(layer -> bottomUp.addAll(0, List.of(layer.group(1).split(" +"))));
 
-        assertThat(PackageOrder.ofFramework(ROOT).packages().stream()
-                        .map(name -> name.startsWith("hosts") ? "hosts.*" : name)
-                        .distinct())
-                .containsExactlyElementsOf(bottomUp);
+        assertThat(PackageOrder.ofFramework(ROOT).packages()).containsExactlyElementsOf(bottomUp);
     }
 
     /** The entry points that work with hosts may use their packages, but a plain member and its client may not. */
