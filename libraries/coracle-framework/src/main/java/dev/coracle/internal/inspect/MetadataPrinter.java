@@ -40,8 +40,9 @@ public final class MetadataPrinter {
      * @param version the version of the framework's snapshot header, or 0 if there is no header
      * @param state the application's summary of its state, or null if it provides none
      */
-    public record Head(int version, @Nullable String state) {
-        static final Head NONE = new Head(0, null);
+    public record Head(
+            int version, boolean checkpoint, @Nullable String state) {
+        static final Head NONE = new Head(0, false, null);
     }
 
     public static Head head(
@@ -57,7 +58,7 @@ public final class MetadataPrinter {
                 .open(0, new EntryId(snapshot.term(), snapshot.index()))) {
             InputStream data = source.data();
             SnapshotHeader head = SnapshotHeader.read(data);
-            return new Head(head.version(), head.checkpoint() ? null : summary.apply(data));
+            return new Head(head.version(), head.checkpoint(), head.checkpoint() ? null : summary.apply(data));
         } catch (StorageException | IOException e) {
             notes.accept("the newest snapshot cannot be read: " + e.getMessage());
             return Head.NONE;
@@ -102,11 +103,11 @@ public final class MetadataPrinter {
             line(
                     text,
                     "Its version",
-                    switch (head.version) {
-                        case 1 -> "1, a state on the heap, without client sessions";
-                        case 2 -> "2, a state on the heap, with client sessions";
-                        default -> head.version + ", a checkpoint of a state machine on disk";
-                    });
+                    head.version
+                            + (head.checkpoint
+                                    ? ", a checkpoint of a state machine on disk"
+                                    : ", a state on the heap, " + (head.version == 1 ? "without" : "with")
+                                            + " client sessions"));
         }
         if (head.state != null) {
             line(text, "Its state", TerminalText.escape(head.state));
