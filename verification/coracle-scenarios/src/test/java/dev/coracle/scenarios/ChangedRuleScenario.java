@@ -97,6 +97,31 @@ public final class ChangedRuleScenario {
             startAll();
             shuffledHosts().forEach(host -> check(host, true));
         }
+        if (members > 1) {
+            snapshotWithoutLeader();
+        }
+    }
+
+    /** Cuts a follower off before the record of an outcome that differs, and lets it restart from a snapshot. */
+    private void snapshotWithoutLeader() {
+        int follower = (leader() + 1) % members;
+        await(member(follower).snapshot()::isDone);
+        close(follower);
+        wrongLimits.put(follower, WRONG_LIMITS.get(0));
+        startAll();
+        Raft<Long, Long, ?> leader = member(leader());
+        await(leader.propose(LIMIT)::isDone);
+        acknowledged += LIMIT;
+        long index = leader.status().applied();
+        await(() -> member(follower).status().applied() >= index);
+        cluster.isolate(follower);
+        await(() -> member(follower).leader().isEmpty());
+        await(member(follower).snapshot()::isDone);
+        cluster.crash(follower);
+        cluster.mend();
+        wrongLimits.clear();
+        startAll();
+        shuffledHosts().forEach(host -> check(host, host != follower));
     }
 
     /** Lets the followers outnumber the correct leader, which must keep serving with their votes. */

@@ -21,6 +21,12 @@ final class ChangedRuleBugs {
                     "internal/state/machine/ReplicatedState.java",
                     "return outcomes.awaitsRecord(metadata.index(), metadata.term());",
                     "return false;"),
+            new Mutant(
+                    "a snapshot that cannot wait forgets its unchecked outcomes",
+                    RULE,
+                    "internal/state/machine/ReplicatedState.java",
+                    "outcomes.unchecked()",
+                    "dev.coracle.raft.Bytes.EMPTY"),
             new Mutant("an idle leader records no outcomes", RULE, RECORDER, "appendOwnEntry(() -> {});", ""),
             new Mutant(
                     "a leader stops without recording its outcomes",

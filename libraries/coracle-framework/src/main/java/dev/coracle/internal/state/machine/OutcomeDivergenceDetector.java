@@ -5,9 +5,7 @@ import dev.coracle.internal.foundation.base.MemberLogger;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.node.Failure;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
+import dev.coracle.raft.Bytes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -50,6 +48,9 @@ public final class OutcomeDivergenceDetector {
 
     /** The index up to which an operator has accepted differences, or -1 until the first difference. */
     private long acceptedIndex = -1;
+
+    /** The index of the snapshot that the state was restored from. No replay changes an outcome up to there. */
+    private long restoredIndex;
 
     private Runnable onUnrecorded = () -> {};
     private LongSupplier commitIndex = () -> 0;
@@ -132,9 +133,13 @@ public final class OutcomeDivergenceDetector {
         }
         boolean isFirst = difference == null;
         if (isFirst) {
-            firstDifference = describe(index, own);
+            firstDifference = describe(index, own)
+                    + (index <= restoredIndex
+                            ? "This member's snapshot already contains that outcome, so replace the member with one that"
+                                    + " runs the previous application. "
+                            : "Start the previous application again. ");
         }
-        difference = firstDifference + "Start the previous application again. " + GUIDE
+        difference = firstDifference + GUIDE
                 + ". This member still votes, but serves no requests and takes no snapshot. Only if no build of the"
                 + " application matches the log, "
                 + acceptances.adviceToAccept(Math.max(index, commitIndex.getAsLong()));
@@ -212,30 +217,32 @@ public final class OutcomeDivergenceDetector {
         return warnings;
     }
 
-    /** Forgets all outcomes, because a snapshot has replaced the state. */
-    void onRestore() {
+    /**
+     * Returns the outcomes that await another member's record, as a context that has their term in place of the time.
+     * A snapshot stores them, because it may have to take effect before the record arrives.
+     */
+    Bytes unchecked() {
+        return size == 0 || term == ledTerm
+                ? Bytes.EMPTY
+                : Bytes.of(new OutcomeRecord(first, Arrays.copyOf(open, size)).toContext(term));
+    }
+
+    /**
+     * Replaces all outcomes with the {@link #unchecked} ones of a state that has been loaded.
+     *
+     * @param snapshotIndex the state's index, or 0 if it was kept at a clean stop and is no snapshot
+     */
+    synchronized void onRestore(Bytes unchecked, long snapshotIndex) {
+        restoredIndex = snapshotIndex;
         reset(0);
         difference = null;
-    }
-
-    /** Writes the outcomes that have no record, as a context that has their term in place of the time. */
-    void writeOpen(OutputStream out) throws IOException {
-        if (size > 0) {
-            out.write(new OutcomeRecord(first, Arrays.copyOf(open, size)).toContext(term));
-        }
-    }
-
-    /** Reads what {@link #writeOpen} has written, which extends to the end of the stream. */
-    void readOpen(InputStream in) throws IOException {
-        byte[] bytes = in.readAllBytes();
-        OutcomeRecord kept = OutcomeRecord.in(bytes);
+        byte[] context = unchecked.array();
+        OutcomeRecord kept = OutcomeRecord.in(context);
         if (kept != null) {
-            synchronized (this) {
-                term = ByteBuffer.wrap(bytes).getLong();
-                first = kept.first();
-                open = kept.outcomes();
-                size = open.length;
-            }
+            term = ByteBuffer.wrap(context).getLong();
+            first = kept.first();
+            open = kept.outcomes();
+            size = open.length;
         }
     }
 }

@@ -562,7 +562,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     private SnapshotHeader header(boolean checkpoint, boolean hasEffects) {
-        return new SnapshotHeader(membership.table(), sessions.pin(), hash.end(), checkpoint, hasEffects);
+        return new SnapshotHeader(
+                membership.table(), sessions.pin(), hash.end(), checkpoint, hasEffects, outcomes.unchecked());
     }
 
     /**
@@ -582,7 +583,6 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             if (pending != null) {
                 pending.writeTo(new NonClosingStream(out));
             }
-            outcomes.writeOpen(out);
         });
     }
 
@@ -648,10 +648,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
 
     @Override
     public void resume(KeptState kept) throws StorageException {
-        snapshots.resume(kept, data -> {
-            load(kept.applied(), data, false);
-            outcomes.readOpen(data);
-        });
+        snapshots.resume(kept, data -> load(kept.applied(), data, false));
         sizeTracker.onResume(kept);
         stubs.onResume(kept.snapshotBytes());
         lastSnapshot = kept.snapshot();
@@ -682,7 +679,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             RecordCodecScope.run(records, () -> stubs.restore(metadata.index(), head.checkpoint(), state, required()));
         }
         skips.restoredTo(metadata.index());
-        outcomes.onRestore();
+        outcomes.onRestore(head.unchecked(), hasApplicationState ? metadata.index() : 0);
         sessions.restore(head.sessions());
         onSessions.accept(sessions);
         AppliedEntryHashChain.Point point = head.hash();

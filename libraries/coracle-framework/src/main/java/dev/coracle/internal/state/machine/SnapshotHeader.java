@@ -4,6 +4,7 @@ import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
+import dev.coracle.raft.Bytes;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -20,20 +21,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1 has only the member table. It is written whenever there is nothing else to store, so that releases
  * without client sessions can read it. Version 2 adds the sessions and the hash of the applied entries. Version 3 has
  * the same sections, and marks the snapshot as a checkpoint of a disk-based state machine. Versions 4 and 5 are like 2
- * and 3, except that the group's pending effects follow the header as a {@link ChunkedSnapshotSection}.
+ * and 3, except that the group's pending effects follow the header as a {@link ChunkedSnapshotSection}. Versions 6 to
+ * 9 are like 2 to 5, and the section of the hash ends with unchecked outcomes.
  *
  * @param table the member table
  * @param sessions the client sessions
  * @param hash the rolling hash of the applied entries, or null if the snapshot has none
  * @param checkpoint whether a list of files follows instead of a state written by the application
  * @param effects whether the group's effects come between the header and the state
+ * @param unchecked the outcomes that await the leader's record, as {@link OutcomeDivergenceDetector} encodes them, or
+ *     empty
  */
 public record SnapshotHeader(
         MemberTable table,
         ClientSessionTable.Pinned sessions,
         AppliedEntryHashChain.@Nullable Point hash,
         boolean checkpoint,
-        boolean effects) {
+        boolean effects,
+        Bytes unchecked) {
     /** The number of bytes that the magic number and the format version occupy at the start of a snapshot. */
     public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
@@ -45,7 +50,10 @@ public record SnapshotHeader(
 
     private static final int CHECKPOINT_VERSION = 3;
     private static final int EFFECTS_VERSION = 4;
-    private static final int LAST_VERSION = 5;
+    private static final int CHECKPOINT_WITH_EFFECTS_VERSION = 5;
+
+    /** The amount that unchecked outcomes add to the versions 2 to 5. */
+    private static final int UNCHECKED_OFFSET = 4;
 
     private static final int MAX_BYTES = 64 << 20;
 
@@ -61,17 +69,22 @@ public record SnapshotHeader(
             ClientSessionTable.Pinned sessions,
             AppliedEntryHashChain.@Nullable Point hash,
             boolean checkpoint) {
-        this(table, sessions, hash, checkpoint, false);
+        this(table, sessions, hash, checkpoint, false, Bytes.EMPTY);
     }
 
     /** Returns whether a snapshot is a checkpoint, given its first {@link #PREFIX_BYTES} bytes. */
     public static boolean isOfCheckpoint(byte[] prefix) {
         ByteBuffer in = ByteBuffer.wrap(prefix);
-        return in.getLong() == MAGIC && isOfCheckpoint(in.getInt());
+        return in.getLong() == MAGIC && isOfCheckpoint(layoutOf(in.getInt()));
     }
 
-    private static boolean isOfCheckpoint(int version) {
-        return version == CHECKPOINT_VERSION || version == LAST_VERSION;
+    private static boolean isOfCheckpoint(int layout) {
+        return layout == CHECKPOINT_VERSION || layout == CHECKPOINT_WITH_EFFECTS_VERSION;
+    }
+
+    /** Returns the version that a header would have without unchecked outcomes. */
+    private static int layoutOf(int version) {
+        return version > CHECKPOINT_WITH_EFFECTS_VERSION ? version - UNCHECKED_OFFSET : version;
     }
 
     /**
@@ -79,12 +92,12 @@ public record SnapshotHeader(
      * disk-based state machine. The argument is its first {@link #PREFIX_BYTES} bytes.
      */
     public static boolean hasEffects(byte[] prefix) {
-        return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
+        return layoutOf(ByteBuffer.wrap(prefix).getInt(Long.BYTES)) >= EFFECTS_VERSION;
     }
 
     /** Returns a copy with a different member table. */
     public SnapshotHeader with(MemberTable members) {
-        return new SnapshotHeader(members, sessions, hash, checkpoint, effects);
+        return new SnapshotHeader(members, sessions, hash, checkpoint, effects, unchecked);
     }
 
     /**
@@ -107,8 +120,12 @@ public record SnapshotHeader(
 
     /** Returns the version to write, which is the lowest that can represent this header. */
     public int version() {
+        return unchecked.isEmpty() ? layout() : layout() + UNCHECKED_OFFSET;
+    }
+
+    private int layout() {
         if (effects) {
-            return checkpoint ? LAST_VERSION : EFFECTS_VERSION;
+            return checkpoint ? CHECKPOINT_WITH_EFFECTS_VERSION : EFFECTS_VERSION;
         }
         if (checkpoint) {
             return CHECKPOINT_VERSION;
@@ -132,6 +149,7 @@ public record SnapshotHeader(
         ByteWriter chain = new ByteWriter();
         if (hash != null) {
             hash.write(chain);
+            chain.rest(unchecked.array());
         }
         writeSection(chain.toByteArray(), data);
         data.flush();
@@ -154,7 +172,8 @@ public record SnapshotHeader(
                     + Long.toHexString(MAGIC) + ": the framework did not write it");
         }
         int version = data.readInt();
-        if (version < 1 || version > LAST_VERSION) {
+        int layout = layoutOf(version);
+        if (layout < 1 || layout > CHECKPOINT_WITH_EFFECTS_VERSION) {
             throw new IOException("the snapshot's version " + version + " is not known here, update this node");
         }
         String section = "member table";
@@ -166,22 +185,15 @@ public record SnapshotHeader(
                     : ClientSessionTable.decode(new SnapshotSectionReader(section, data));
             section = "hash";
             byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
+            ByteReader checks = new ByteReader(hash);
+            AppliedEntryHashChain.Point point = hash.length == 0 ? null : AppliedEntryHashChain.Point.read(checks);
+            Bytes unchecked = version == layout ? Bytes.EMPTY : Bytes.of(checks.rest());
+            checks.end(section);
             return new SnapshotHeader(
-                    table,
-                    sessions,
-                    hash.length == 0 ? null : point(hash),
-                    isOfCheckpoint(version),
-                    version >= EFFECTS_VERSION);
+                    table, sessions, point, isOfCheckpoint(layout), layout >= EFFECTS_VERSION, unchecked);
         } catch (MalformedException e) {
             throw new IOException("the snapshot's " + section + " cannot be read: " + e.getMessage(), e);
         }
-    }
-
-    private static AppliedEntryHashChain.Point point(byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
-        AppliedEntryHashChain.Point point = AppliedEntryHashChain.Point.read(in);
-        in.end("hash");
-        return point;
     }
 
     public static void requireSectionSize(String section, int length) throws IOException {

@@ -106,11 +106,40 @@ class EncodingsTest {
     }
 
     @Test
+    void uncheckedOutcomesKeepTheOtherPropertiesOfAHead() throws Exception {
+        for (int version = 6; version <= 9; version++) {
+            boolean checkpoint = version % 2 == 1;
+            boolean effects = version >= 8;
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            new SnapshotHeader(
+                            table(),
+                            ClientSessionTable.none(),
+                            AppliedEntryHashChain.Point.BEGIN,
+                            checkpoint,
+                            effects,
+                            Bytes.of((byte) 7))
+                    .write(out);
+            byte[] bytes = out.toByteArray();
+
+            SnapshotHeader read = SnapshotHeader.read(new ByteArrayInputStream(bytes));
+
+            assertThat(bytes[11]).isEqualTo((byte) version);
+            assertThat(read.unchecked()).isEqualTo(Bytes.of((byte) 7));
+            assertThat(read.checkpoint())
+                    .isEqualTo(SnapshotHeader.isOfCheckpoint(bytes))
+                    .isEqualTo(checkpoint);
+            assertThat(read.effects())
+                    .isEqualTo(SnapshotHeader.hasEffects(bytes))
+                    .isEqualTo(effects);
+        }
+    }
+
+    @Test
     void aHeadOfALaterVersionIsRefused() throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         new SnapshotHeader(table(), ClientSessionTable.none(), AppliedEntryHashChain.Point.BEGIN).write(out);
         byte[] bytes = out.toByteArray();
-        bytes[11] = 6;
+        bytes[11] = 10;
         assertThatThrownBy(() -> SnapshotHeader.read(new ByteArrayInputStream(bytes)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("update this node");

@@ -36,8 +36,13 @@ class OutcomeDivergenceDetectorTest {
     /** The time 7, and the outcomes from entry 2 on: applied twice, none, refused. Never change these bytes. */
     private static final String CONTEXT = "0000000000000007" + "004f" + "0000000000000002" + "410080";
 
-    /** The end of a marker of a clean stop in term 2, after entry 2 was refused. Never change these bytes. */
+    /** The unchecked outcomes at the end of a header in term 2, after entry 2 was refused. Never change these bytes. */
     private static final String KEPT = "0000000000000002" + "004f" + "0000000000000002" + "80";
+
+    /** A follower's snapshot in term 2, after entry 2 was refused. Never change these bytes. */
+    private static final String SNAPSHOT = "436f7261536e6170" + "00000006"
+            + "0000001a03000000000000000100000000000000000000000b000000000000000005010000000000000027"
+            + "00000000000000000000000000000002713cda7d" + KEPT;
 
     private final ByteArrayOutputStream marker = new ByteArrayOutputStream();
 
@@ -214,6 +219,45 @@ class OutcomeDivergenceDetectorTest {
     }
 
     @Test
+    void aSnapshotThatCannotWaitKeepsItsUncheckedOutcomes() throws Exception {
+        Member before = new Member(10);
+        before.deposit(11);
+        assertThat(snapshotOf(before)).isEqualTo(SNAPSHOT);
+
+        Member differing = restore(before.applied());
+        differing.record(OutcomeRecord.APPLIED);
+        Member matching = restore(before.applied());
+        matching.record(OutcomeRecord.REFUSED);
+
+        assertThat(differing.state.outcomes().difference())
+                .contains("refuses the command of entry 2", "replace the member with");
+        assertThat(matching.state.outcomes().difference()).isNull();
+        assertThat(matching.state.awaitsConfirmation(matching.applied())).isFalse();
+    }
+
+    @Test
+    void theLeadersSnapshotHasNoOutcomes() throws Exception {
+        Member leader = new Member(10);
+        leader.state.outcomes().onElected(TERM);
+        leader.deposit(11);
+
+        assertThat(snapshotOf(leader)).startsWith("436f7261536e6170" + "00000002");
+    }
+
+    private static String snapshotOf(Member member) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        member.state.snapshot(member.applied()).writeTo(out);
+        return HexFormat.of().formatHex(out.toByteArray());
+    }
+
+    private Member restore(SnapshotMetadata metadata) throws IOException {
+        Member member = new Member(100);
+        member.state.restore(metadata, new ByteArrayInputStream(HexFormat.of().parseHex(SNAPSHOT)));
+        member.index = metadata.index();
+        return member;
+    }
+
+    @Test
     void uncheckedOutcomesSurviveACleanRestart() throws Exception {
         Member before = new Member(10);
         SnapshotMetadata snapshot = before.applied();
@@ -227,6 +271,7 @@ class OutcomeDivergenceDetectorTest {
         after.state.resume(new KeptState(before.applied(), snapshot, 0, 0));
         after.record(OutcomeRecord.APPLIED);
 
-        assertThat(after.state.outcomes().difference()).contains("refuses the command of entry 2");
+        assertThat(after.state.outcomes().difference())
+                .contains("refuses the command of entry 2", "Start the previous");
     }
 }
