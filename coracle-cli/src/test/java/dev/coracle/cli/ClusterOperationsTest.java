@@ -111,7 +111,7 @@ class ClusterOperationsTest {
     }
 
     @Test
-    void whatIsWrongIsSaidInWords() {
+    void explainsFailuresAndInvalidOptions() {
         assertThat(run("replace", "1")).isOne();
         assertThat(output).contains("answers: add the new member first, then remove this one");
         members.get(0).close();

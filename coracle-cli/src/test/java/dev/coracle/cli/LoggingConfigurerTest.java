@@ -55,7 +55,7 @@ class LoggingConfigurerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"loud", "=debug", "io.grpc=", "debug,", "io.grpc=loud", "a=b=debug"})
-    void whatIsNotALevelIsRefusedByName(String text) {
+    void refusesAnUnknownLevelAndListsTheValidOnes(String text) {
         assertThatThrownBy(() -> LoggingConfigurer.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("log levels: \"")

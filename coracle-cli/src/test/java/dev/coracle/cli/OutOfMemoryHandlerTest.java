@@ -50,7 +50,7 @@ class OutOfMemoryHandlerTest {
 
     @ParameterizedTest
     @EnumSource
-    void aProcessWithoutMemoryEndsAndSaysSo(Hearer hearer) throws IOException, InterruptedException {
+    void aProcessWithoutMemoryExitsWithAMessage(Hearer hearer) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(Jvm.with().command(Program.class, hearer.name()))
                 .redirectErrorStream(true)
                 .start();

@@ -188,7 +188,7 @@ class BackupDuringChangesTest {
     }
 
     @Test
-    void itEndsWhileGroupsAreCreatedDeletedAndMovedAllTheTime() throws Exception {
+    void aBackupCompletesWhileGroupsAreCreatedDeletedAndMoved() throws Exception {
         hosts.startThree(host -> host.type(Scripted.TYPE.replicas(1)).tickInterval(Duration.ofMillis(50)));
         client.pauseMoves().join();
         List.of("bank", "shop")

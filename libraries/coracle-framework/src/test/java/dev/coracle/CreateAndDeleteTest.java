@@ -160,7 +160,7 @@ class CreateAndDeleteTest {
     }
 
     @Test
-    void whatCannotBeCreatedIsRefusedWithTheReason() throws Exception {
+    void refusesAnInvalidCreationWithItsReason() throws Exception {
         hosts.start(1, hosts.first(1).type(TENANT).type(Scripted.TYPE));
         hosts.start(2, hosts.first(2).type(TENANT).type(Scripted.TYPE));
         hosts.start(3, hosts.first(3).type(Scripted.TYPE));

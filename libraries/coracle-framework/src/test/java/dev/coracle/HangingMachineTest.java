@@ -130,7 +130,7 @@ class HangingMachineTest {
 
     @Test
     @Timeout(60)
-    void itIsReportedAndTheMemberStillCloses() throws Exception {
+    void aHangingMachineIsReportedAndTheMemberStillCloses() throws Exception {
         CompletableFuture<String> logged = new CompletableFuture<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override

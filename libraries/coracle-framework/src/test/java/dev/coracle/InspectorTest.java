@@ -176,7 +176,7 @@ class InspectorTest {
 
     /** Entries of a bare log have no envelope; what the codec does not know is shown as bytes. */
     @Test
-    void whatCannotBeDecodedIsShownAsBytes() throws Exception {
+    void showsAnUndecodableEntryAsBytes() throws Exception {
         byte[] notUtf8 = new byte[100];
         notUtf8[0] = (byte) 0xff;
         writeALog(SnapshotMetadata.EMPTY, 1, new Entry(1, 1, EntryType.NORMAL, notUtf8), normal(2, "b"));
@@ -208,7 +208,7 @@ class InspectorTest {
     }
 
     @Test
-    void whatHoldsNoLogHasAStatusOfItsOwn() throws IOException {
+    void aPathWithoutALogHasItsOwnExitStatus() throws IOException {
         for (Path directory :
                 List.of(root, root.resolve("missing"), Files.write(root.resolve("file"), new byte[] {1}))) {
             assertThat(logs(directory, Inspector.Format.TABLE, 1, 2)).isEmpty();

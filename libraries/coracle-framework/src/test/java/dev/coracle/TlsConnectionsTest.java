@@ -144,7 +144,7 @@ class TlsConnectionsTest {
     }
 
     @Test
-    void anAbandonedHandshakeIsNoWarning() throws Exception {
+    void anAbandonedHandshakeLogsNoWarning() throws Exception {
         var raft = open(member().tls(tls("member")).start());
         SSLEngine engine = context(tls("member"), "TLSv1.3").createSSLEngine();
         engine.setUseClientMode(true);

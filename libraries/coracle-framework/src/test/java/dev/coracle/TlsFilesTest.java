@@ -155,7 +155,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void whatIsWrongIsNamed() throws Exception {
+    void errorsNameTheFileAndItsProblem() throws Exception {
         Path certificate = file("c", first.certificate());
         Path key = file("k", first.key());
         Path missing = directory.resolve("missing");

@@ -94,7 +94,7 @@ class GobKeyValueTest {
     }
 
     @Test
-    void whatGoWroteIntoItsLogIsReadAndWrittenAgain() throws Exception {
+    void roundTripsTheEntriesOfAGoLog() throws Exception {
         Path dump =
                 Path.of(System.getProperty("coracle.shared", "."), "fixtures", "etcd", "wal", "single-node.dump.txt");
         if (!Files.exists(dump)) {

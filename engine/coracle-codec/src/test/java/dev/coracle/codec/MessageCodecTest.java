@@ -124,7 +124,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void whatNewestEtcdWritesIsRead() throws Exception {
+    void decodesTheEncodingOfTheNewestEtcd() throws Exception {
         assertThat(MessageCodec.of(ETCD).entries().decode(Hex.bytes("10 01 18 0b")))
                 .isEqualTo(EMPTY_11);
         assertThat(MessageCodec.of(ETCD).entries().decode(Hex.bytes("10 02 18 03 22 05 68 65 6c 6c 6f")))

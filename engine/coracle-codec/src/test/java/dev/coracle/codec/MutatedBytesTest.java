@@ -65,7 +65,7 @@ class MutatedBytesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ETCD", "RAFT_RS"})
-    void whatTheCoreSendsAndStores(Dialect dialect) {
+    void theCoresDecodersWithstandMutatedBytes(Dialect dialect) {
         Mutations mutations = new Mutations("the core's formats in the dialect " + dialect, SEED);
         Samples samples = new Samples(mutations.random(), dialect);
         MessageCodec codec = MessageCodec.of(dialect);
@@ -85,7 +85,7 @@ class MutatedBytesTest {
     }
 
     @Test
-    void whatRaftifysServiceSays() {
+    void raftifysServiceDecodersWithstandMutatedBytes() {
         Mutations mutations = new Mutations("raftify's service", SEED);
         dev.coracle.codec.raftify.Peers peers =
                 new dev.coracle.codec.raftify.Peers(List.of(new Peer(1, "a:1"), new Peer(2, "b:2")));
@@ -114,7 +114,7 @@ class MutatedBytesTest {
     }
 
     @Test
-    void whatTheProgramsOfOthersWrite() {
+    void gobAndBincodeDecodersWithstandMutatedBytes() {
         Mutations mutations = new Mutations("gob and bincode", SEED);
         Bytes key = Bytes.of("/key".getBytes(StandardCharsets.UTF_8));
         mutate(mutations, new GobKeyValue(key, Bytes.of(new byte[300])).encode(), GobKeyValue::decode);

@@ -71,7 +71,7 @@ class CoreTestsMapTest {
     }
 
     @Test
-    void whatLooksLikeATestIsOneOrIsToldWhyThereIsNone() throws IOException {
+    void eachRowNamesATestOrExplainsWhyThereIsNone() throws IOException {
         for (Row row : rows()) {
             long quoted = QUOTED.matcher(row.here()).results().count();
             long references = row.references().size();

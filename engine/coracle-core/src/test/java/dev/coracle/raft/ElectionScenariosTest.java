@@ -184,7 +184,7 @@ class ElectionScenariosTest {
     }
 
     @Test
-    void aPreVoteWithinTheLeaseIsIgnoredAndALeaderEmergesAllTheSame() {
+    void aPreVoteWithinTheLeaseIsIgnoredButALeaderIsStillElected() {
         Network network = Network.of(3, options -> options.preVote(true).checkQuorum(true));
         network.campaign(1);
         network.isolate(1);

@@ -230,7 +230,7 @@ class FlowControlTest {
     }
 
     @Test
-    void oneProposalPassesWhateverItsSize() {
+    void aSingleProposalMayExceedTheUncommittedLimit() {
         TestServer leader = leader(options -> options.maxUncommittedSize(100));
 
         assertThat(leader.propose(bytes(1000)).outcome()).isEqualTo(ProposalOutcome.APPENDED);

@@ -44,7 +44,7 @@ class GroupCommitTest {
     }
 
     @Test
-    void whatOneGroupAloneHasIsNotCommitted() {
+    void anEntryInOnlyOneCommitGroupIsNotCommitted() {
         RawNode raw = leader();
         raw.assignCommitGroups(Map.of(1L, 1L, 2L, 1L, 3L, 2L));
         raw.propose(new byte[] {1});

@@ -63,7 +63,7 @@ class HandedOutTest {
     }
 
     @Test
-    void nobodyChangesTheLogByWhatHeWasShown() {
+    void returnedEntriesCannotChangeTheLog() {
         MemoryStorage storage = storage(THREE);
         RawNode raw = raw(storage, options -> options);
         raw.step(new Message.Append(2, 1, 1, 0, 0, entries(1, 1, 1), 2));
@@ -83,7 +83,7 @@ class HandedOutTest {
     }
 
     @Test
-    void nobodyChangesAConfigurationByTheListsHeGave() {
+    void aConfigurationCopiesTheCallersLists() {
         List<Long> voters = new ArrayList<>(List.of(1L, 2L));
         List<ConfChangeSingle> changes = new ArrayList<>();
         ConfState state = new ConfState(voters, voters, voters, voters, false);
@@ -98,7 +98,7 @@ class HandedOutTest {
     }
 
     @Test
-    void whoeverProposesMayUseHisListAgain() {
+    void theCallerMayReuseItsListOfProposals() {
         for (RoleName role : List.of(RoleName.FOLLOWER, RoleName.LEADER)) {
             MemoryStorage storage = storage(ConfState.ofVoters(1L, 2L));
             RawNode raw = raw(storage, options -> options.asyncStorageWrites(true));
@@ -125,7 +125,7 @@ class HandedOutTest {
     }
 
     @Test
-    void whatAReadyHoldsIsNotWhatTheServerGoesOnFilling() {
+    void laterStepsDoNotChangeAnEarlierReady() {
         MemoryStorage storage = storage(ConfState.ofVoters(1L, 2L));
         RawNode raw = raw(storage, options -> options.asyncStorageWrites(true));
         raw.campaign();

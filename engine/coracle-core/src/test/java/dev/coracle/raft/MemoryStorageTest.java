@@ -251,7 +251,7 @@ class MemoryStorageTest {
     // All together
 
     @Test
-    void itDoesWhatAPlainListDoes() throws Exception {
+    void behavesLikeAPlainList() throws Exception {
         long seed = 1905;
         System.out.println("MemoryStorageTest: seed " + seed);
         Random random = new Random(seed);

@@ -46,7 +46,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void whatHasNoDefaultMustBeGiven() {
+    void requiresTheSettingsThatHaveNoDefault() {
         assertThatThrownBy(() -> RaftConfig.builder().id(1).build()).hasMessage("storage must be given");
         assertThatThrownBy(() ->
                         RaftConfig.builder().id(1).storage(new MemoryStorage()).build())

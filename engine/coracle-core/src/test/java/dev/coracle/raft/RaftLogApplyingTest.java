@@ -42,7 +42,8 @@ class RaftLogApplyingTest {
         "4, 4, false, 5, 5",
         "5, 5, false, 0, 0",
     })
-    void whatWasNotHandedOutYetComes(long applied, long applying, boolean allowUnstable, long first, long last) {
+    void returnsTheCommittedEntriesThatWereNotHandedOutYet(
+            long applied, long applying, boolean allowUnstable, long first, long last) {
         RaftLog log = log(RaftConfig.NO_LIMIT);
         log.commitTo(6);
         log.acceptApplying(applying, 0, true);
@@ -111,7 +112,7 @@ class RaftLogApplyingTest {
     }
 
     @Test
-    void whatIsAppliedAheadOfWhatWasHandedOutTakesThatAlong() {
+    void theAppliedIndexAdvancesTheApplyingIndex() {
         RaftLog log = log(RaftConfig.NO_LIMIT);
         log.commitTo(6);
 

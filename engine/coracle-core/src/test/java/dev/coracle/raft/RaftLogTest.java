@@ -271,7 +271,7 @@ class RaftLogTest {
 
     @ParameterizedTest
     @CsvSource({"9, 'applied(9) is out of range [prevApplied(10), committed(15)]'", "16, applied(16)"})
-    void whatIsAppliedStaysBetweenWhatWasAndWhatIsCommitted(long index, String text) {
+    void theAppliedIndexNeitherDecreasesNorPassesTheCommitIndex(long index, String text) {
         RaftLog log = compacted(RaftConfig.NO_LIMIT);
         log.commitTo(15);
 

@@ -58,7 +58,7 @@ class RaftPaperMembershipTest {
     }
 
     @Test
-    void oneChangeAtATime() {
+    void refusesASecondChangeWhileOneIsPending() {
         TestServer leader = leader(1L, 2L);
         assertThat(leader.propose(auto("v3"))).isEqualTo(new Proposal(ProposalOutcome.APPENDED, 1, 2));
 
@@ -286,7 +286,7 @@ class RaftPaperMembershipTest {
 
     @ParameterizedTest
     @CsvSource({"r3", "l3"})
-    void whatWaitedIsCommittedWhenTheQuorumShrinks(String change) {
+    void pendingEntriesAreCommittedWhenTheQuorumShrinks(String change) {
         TestServer leader = leader(1L, 2L, 3L);
         leader.propose(auto(change));
         leader.persist();

@@ -57,7 +57,7 @@ class RaftRsElectionTest {
     }
 
     @Test
-    void whoeverHasCommittedEntriesWinsInTheEndWhateverItsPriority() {
+    void aServerWithTheCommittedEntriesWinsDespiteALowerPriority() {
         Network network = withPriorities(false, 1, 1, 9);
         network.campaign(1);
         network.isolate(3);
@@ -109,7 +109,7 @@ class RaftRsElectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRequestForAVoteBringsTheCommitIndexToWhoeverIsBehind(boolean preVote) {
+    void aVoteRequestAdvancesTheCommitIndexOfALaggingServer(boolean preVote) {
         Network network = withChangeCommittedOnOne(preVote);
         network.hook(message -> message instanceof Message.VoteRequest);
 

@@ -43,7 +43,7 @@ class RaftRsReplicationTest {
     }
 
     @Test
-    void whatAChangeHoldsUpIsBroadcastUntilItIsApplied() {
+    void theCommitIndexIsBroadcastWhileAConfigurationChangeIsPending() {
         Network network = Network.of(3, options -> options.skipBroadcastCommit(true));
         network.campaign(1);
         network.at(1).propose(auto("r3"));
@@ -205,7 +205,7 @@ class RaftRsReplicationTest {
     }
 
     @Test
-    void whatWasHandedOutBeforeItWasStoredIsNotHandedOutAgain() {
+    void anEntryHandedOutBeforeItWasStoredIsNotHandedOutAgain() {
         TestServer leader = TestServer.of(1, options -> options.maxUnpersistedApply(10), 1L, 2L, 3L);
         leader.lead();
         leader.propose("a");
@@ -230,7 +230,7 @@ class RaftRsReplicationTest {
     // ---- the other count of uncommitted bytes
 
     @Test
-    void whatAnEarlierLeadershipProposedIsNotSubtractedWhenItIsHandedOut() {
+    void entriesOfAnEarlierLeadershipDoNotReduceTheUncommittedSize() {
         TestServer server = TestServer.of(
                 1,
                 options -> options.maxSizePerMessage(10)
@@ -281,7 +281,7 @@ class RaftRsReplicationTest {
     }
 
     @Test
-    void whatWasCountedDownWhenItWasHandedOutIsNotCountedDownAgainWhenItIsApplied() {
+    void anEntryReducesTheUncommittedSizeOnlyOnce() {
         TestServer leader = TestServer.of(
                 1,
                 options -> options.maxSizePerMessage(10)

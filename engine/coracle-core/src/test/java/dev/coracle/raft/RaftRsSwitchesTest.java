@@ -84,7 +84,7 @@ class RaftRsSwitchesTest {
     }
 
     @Test
-    void whatIsToldCountsOnlyIfTheEntryIsHereAndOnlyWithTheSwitch() {
+    void aSharedCommitIndexNeedsTheMatchingEntryAndTheOption() {
         TestServer server = lagging(options -> options.shareCommit(true));
         server.step(Message.VoteRequest.of(true, 1, 2, 3, new EntryId(2, 3), false, new EntryId(1, 3), 0));
         server.step(Message.VoteRequest.of(true, 1, 2, 3, new EntryId(2, 9), false, new EntryId(2, 9), 0));

@@ -220,7 +220,7 @@ final class RandomClusterInvariants {
         }
         was.lastIndex = last;
         if (leads) {
-            oneChangeAtATime(server, log, entries);
+            refusesASecondChangeWhileOneIsPending(server, log, entries);
         }
     }
 
@@ -302,7 +302,7 @@ final class RandomClusterInvariants {
     }
 
     /** A leader appends a configuration change only when all that are before it are applied (thesis §4.1). */
-    private void oneChangeAtATime(RandomClusterServer server, RaftLog log, List<Entry> appended) {
+    private void refusesASecondChangeWhileOneIsPending(RandomClusterServer server, RaftLog log, List<Entry> appended) {
         for (Entry entry : appended) {
             if (entry.type() == EntryType.NORMAL) {
                 continue;

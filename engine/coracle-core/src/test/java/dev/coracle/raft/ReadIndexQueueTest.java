@@ -110,7 +110,7 @@ class ReadIndexQueueTest {
     }
 
     @Test
-    void whatIsNoNumberOrWasNeverGivenOutConfirmsNothing() {
+    void aMalformedOrUnknownContextConfirmsNoRead() {
         queue.add(read("a"), 1);
         queue.acknowledgeAll(1);
 

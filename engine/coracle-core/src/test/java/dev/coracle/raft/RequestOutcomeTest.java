@@ -179,7 +179,7 @@ class RequestOutcomeTest {
     }
 
     @Test
-    void whatIsOfTheTerm() {
+    void reportsWhetherAnEntryOfTheTermIsCommittedAndApplied() {
         RawNode raw = leader(1L, 2L);
         assertThat(raw.hasCommittedInTerm()).isFalse();
 

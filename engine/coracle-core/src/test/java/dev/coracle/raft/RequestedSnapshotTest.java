@@ -30,7 +30,7 @@ class RequestedSnapshotTest {
     }
 
     @Test
-    void itIsARejectionThatTellsTheWholeLogAndWhatTheSnapshotMustReach() {
+    void aRequestIsARejectionWithTheLastIndexAndTheRequiredSnapshotIndex() {
         Network network = cluster();
 
         assertThat(request(network.at(2))).isEqualTo(RequestOutcome.FORWARDED);
@@ -167,7 +167,7 @@ class RequestedSnapshotTest {
     }
 
     @Test
-    void itEndsWithTheTerm() {
+    void aRequestEndsWithTheTerm() {
         Network network = cluster();
         TestServer follower = network.at(2);
         request(follower);
@@ -268,7 +268,7 @@ class RequestedSnapshotTest {
     }
 
     @Test
-    void itEndsWithTheRole() {
+    void aRequestEndsWithTheRole() {
         Network network = cluster();
         TestServer follower = network.at(2);
         request(follower);

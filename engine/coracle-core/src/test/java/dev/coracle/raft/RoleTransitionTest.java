@@ -163,7 +163,7 @@ class RoleTransitionTest {
     }
 
     @Test
-    void whatALeaderFoundInItsLogCountsAtOnceAndWhatItAppendsWhenItIsStored() {
+    void aLeaderCountsItsOldEntriesImmediatelyAndNewOnesOnceStored() {
         TestServer leader = TestServer.of(1, storage(THREE, 2, 1, 2), options -> options);
         leader.campaign();
         leader.take();

@@ -33,7 +33,7 @@ class SmallWorldTest {
 
     /** The number changes only if the core sends or keeps something else, or the search explores something else. */
     @Test
-    void oneElectionWithOneProposalHasThisManyStates() {
+    void anElectionWithOneProposalHasTheRecordedNumberOfStates() {
         SmallWorldSearch.Result result = search(SmallWorlds.find("election"));
 
         assertThat(result.exhausted()).isTrue();
@@ -111,7 +111,7 @@ class SmallWorldTest {
     }
 
     @Test
-    void whatAServerVotedForIsRememberedAcrossItsCrashes() {
+    void detectsASecondVoteInATermAfterACrash() {
         SmallWorld world = SmallWorld.of("forgetful", 3, THREE).drivenBy(Driver.FORGETS_VOTES);
         SmallWorldServer server = new SmallWorldServer(world, 1, new Start(world.disks.get(0), 0, 0, 0));
         server.take(SmallWorldInput.deliver(voteRequest(2)));
@@ -129,7 +129,7 @@ class SmallWorldTest {
 
     /** A vote that is counted and not on the disk takes no fewer steps. */
     @Test
-    void whatIsFoundIsToldAsTheShortestWayThere() {
+    void reportsTheShortestPathToAViolation() {
         assertThatThrownBy(() -> search(asyncElections(Driver.PROMISES_EARLY)))
                 .hasMessageContaining("after these 4 steps")
                 .hasMessageContaining(" 1 server 1 campaigns\n 2 server 1 completes a storage write\n")
@@ -165,7 +165,7 @@ class SmallWorldTest {
 
     /** Each of these is one field of one object deep in the core. */
     @Test
-    void whatDecidesTheFutureTellsStatesApart() {
+    void statesThatBehaveDifferentlyHaveDifferentDigests() {
         SmallWorldServer untouched = leader();
         List<SmallWorldServer> touched = new ArrayList<>();
         for (int i = 0; i < 5; i++) {

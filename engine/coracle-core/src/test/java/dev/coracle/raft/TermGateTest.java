@@ -176,7 +176,7 @@ class TermGateTest {
 
     /** The log says which term a refused message was of; whoever looks for the reason of a silence reads it there. */
     @Test
-    void whatIsIgnoredOrTakenOverForItsTermIsLogged() {
+    void logsMessagesWithALowerOrHigherTerm() {
         TestServer server = server(RoleName.FOLLOWER, false, false);
         server.logged.clear();
 

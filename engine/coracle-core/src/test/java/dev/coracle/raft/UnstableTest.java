@@ -79,7 +79,7 @@ class UnstableTest {
     }
 
     @Test
-    void whatWasHandedOutIsNotHandedOutAgain() {
+    void entriesAndSnapshotsAreHandedOutOnlyOnce() {
         Unstable unstable = withSnapshot(1, 1);
         assertThat(unstable.nextEntries()).hasSize(2);
         assertThat(unstable.nextSnapshot()).isEqualTo(SNAPSHOT);

@@ -25,7 +25,7 @@ final class CrashTest {
     private static final WalOptions OPTIONS = SMALL.withSegmentBytes(6_000).withMaxBatchBytes(4_096);
 
     @Test
-    void whatWasSyncedSurvivesEveryCrashAndNothingIsMadeUp() throws StorageException, IOException {
+    void recoveryReturnsAllSyncedEntriesAndInventsNone() throws StorageException, IOException {
         int tails = 0;
         int segments = 0;
         for (int i = 0; i < RUNS; i++) {

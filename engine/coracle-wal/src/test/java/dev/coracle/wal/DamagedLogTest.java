@@ -145,7 +145,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void whatIsWrittenBehindACutTailIsFoundAgain() throws IOException, StorageException {
+    void entriesAppendedAfterATruncatedTailAreRecovered() throws IOException, StorageException {
         WalLogStore written = log.open();
         written.append(GROUP, state(1, 1, 0), entries(1, 1, 3, 100));
         log.closeAsIfKilled(written);
@@ -293,8 +293,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void whatSoundRecordsFarBehindTheDamageKnowAsCommittedMustBeThereWhoeverWroteLast()
-            throws IOException, StorageException {
+    void refusesDamageToEntriesThatMuchLaterRecordsMarkAsCommitted() throws IOException, StorageException {
         for (boolean snapshot : new boolean[] {false, true}) {
             log = new LogFixture(new FileDisk(), Files.createTempDirectory(root, "log"), SMALL);
             try (WalLogStore store = log.open()) {

@@ -38,7 +38,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void whatWasReplacedDoesNotComeBack() throws StorageException {
+    void overwrittenEntriesAreNotReadAgain() throws StorageException {
         try (WalLogStore store = log.open()) {
             store.recover(GROUP);
             // Over several segments, so that places on both sides of borders are dropped.
@@ -55,7 +55,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void whatWasReleasedIsGoneAndThatIsNoFailure() throws StorageException, IOException {
+    void readingReleasedEntriesReturnsNothing() throws StorageException, IOException {
         try (WalLogStore store = log.open()) {
             store.recover(GROUP);
             store.append(GROUP, state(1, 1, 40), entries(1, 1, 40, 5_000));

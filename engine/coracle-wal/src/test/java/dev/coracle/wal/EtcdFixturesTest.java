@@ -107,7 +107,7 @@ final class EtcdFixturesTest {
     }
 
     @Test
-    void whatEtcdWroteIsSoundAsItStands() {
+    void etcdsLogsPassVerification() {
         for (int node = 1; node <= 3; node++) {
             Path wal = unpacked.resolve(THREE).resolve("raftexample-" + node);
 
@@ -146,7 +146,7 @@ final class EtcdFixturesTest {
     /** What etcd wrote, written again through this store, is the same to the byte. */
     @ParameterizedTest
     @ValueSource(strings = {SINGLE, THREE})
-    void whatEtcdWroteIsWrittenTheSame(String archive) throws Exception {
+    void writesTheSameBytesAsEtcd(String archive) throws Exception {
         Path root = unpacked.resolve(archive);
         Path segment = root.resolve("raftexample-1").resolve(SegmentName.FIRST.fileName());
         LogFixture copy = new LogFixture(new FileDisk(), own, OPTIONS);

@@ -86,7 +86,7 @@ class FileSnapshotStoreTest {
 
     /** A {@link PrintStream} passes no failure on. */
     @Test
-    void dataThatCouldNotBeWrittenAreMissedWhoeverHidTheFailure() throws Exception {
+    void aWriteFailureIsDetectedEvenIfTheCallerSwallowsIt() throws Exception {
         SimDisk disk = new SimDisk();
         FileSnapshotStore full = new LogFixture(disk.process(), Path.of("/data"), SMALL).snapshots();
         try (Sink sink = full.create(GROUP, snapshot(5, 2));
@@ -244,7 +244,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void whatIsBeingReadStaysReadableThoughItIsPurged() throws Exception {
+    void anOpenSnapshotStaysReadableAfterAPurge() throws Exception {
         byte[] data = new byte[3 * SMALL_BYTES];
         data[data.length - 1] = 7;
         save(snapshot(5, 2), data);
@@ -275,7 +275,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void whatIsNotCommittedLeavesNothing() throws Exception {
+    void anUncommittedSnapshotLeavesNoFile() throws Exception {
         try (Sink sink = store.create(GROUP, snapshot(5, 2))) {
             sink.data().write(new byte[200_000]);
             assertThat(store.list(GROUP)).isEmpty();
@@ -314,7 +314,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void whatACrashLeftIsDeletedWhenTheLogIsOpened() throws Exception {
+    void openingTheLogDeletesPartialSnapshots() throws Exception {
         SimDisk disk = new SimDisk();
         LogFixture sim = new LogFixture(disk.process(), Path.of("/data"), SMALL);
         Sink sink = sim.snapshots().create(GROUP, snapshot(5, 2));

@@ -101,7 +101,7 @@ final class GoldenBytesTest {
     }
 
     @Test
-    void whatEtcd34And37WroteIsRead() throws IOException, StorageException {
+    void readsTheLogsOfEtcd34And37() throws IOException, StorageException {
         for (String records : List.of(RECORDS + SNAPSHOT_WITHOUT_CONFIGURATION, RECORDS_OF_3_7)) {
             LogFixture log = new LogFixture(new FileDisk(), root.resolve("log" + records.length()), SMALL);
             writeSegment(log, SegmentName.FIRST, HEAD + records);

@@ -26,7 +26,7 @@ class NodesOverWalTest {
 
     @Test
     @Tag("slow")
-    void whatIsAcknowledgedSurvivesTornWritesCrashesAndSnapshots() {
+    void acknowledgedWritesSurviveTornWritesCrashesAndSnapshots() {
         int acknowledged = 0;
         int reads = 0;
         int restores = 0;

@@ -139,7 +139,7 @@ final class WalContentsTest {
 
     /** Between the two readings a node deletes and appends: the second is still of what the first one read. */
     @Test
-    void whatIsDeletedOrAppendedMeanwhileDoesNotMatter() throws IOException, StorageException {
+    void concurrentDeletionsAndAppendsDoNotAffectARead() throws IOException, StorageException {
         LogFixture log = new LogFixture(disk, root, SMALL.withSegmentBytes(1024));
         try (WalLogStore store = log.open()) {
             for (long first = 1; first <= 31; first += 10) {

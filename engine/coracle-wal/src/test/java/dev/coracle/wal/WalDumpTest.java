@@ -153,7 +153,7 @@ final class WalDumpTest {
     }
 
     @Test
-    void whatIsNoLogAtAllSaysSo() throws IOException {
+    void reportsAPathThatHasNoLog() throws IOException {
         Path file = Files.write(root.resolve("file"), new byte[] {1});
         Path missing = root.resolve("missing");
 

@@ -206,7 +206,7 @@ class WalLogStoreTest {
     }
 
     @Test
-    void whatDoesNotContinueTheLogIsNotWritten() throws StorageException {
+    void refusesEntriesThatDoNotContinueTheLog() throws StorageException {
         try (WalLogStore store = log.open()) {
             store.append(GROUP, state(2, 1, 0), entries(2, 1, 3, 10));
             assertThatThrownBy(() -> store.append(GROUP, HardState.EMPTY, List.of(entry(2, 5, 1))))
@@ -411,7 +411,7 @@ class WalLogStoreTest {
     }
 
     @Test
-    void whatACrashLeftOfACreationIsReplaced() throws IOException, StorageException {
+    void replacesALogWhoseCreationWasInterrupted() throws IOException, StorageException {
         Path building = root.resolve("wal.tmp");
         Files.createDirectories(building);
         Files.write(building.resolve(segment(0, 0)), new byte[] {1, 2, 3});
@@ -424,7 +424,7 @@ class WalLogStoreTest {
     }
 
     @Test
-    void whatACrashLeftOfTheNextSegmentIsDeletedByTheNextOpening() throws IOException, StorageException {
+    void openingTheLogDeletesTemporarySegments() throws IOException, StorageException {
         log.open().close();
         log.write(log.wal.resolve("0.tmp"), new byte[] {1, 2, 3});
         log.write(log.wal.resolve("2.tmp"), new byte[100]);
@@ -491,7 +491,7 @@ class WalLogStoreTest {
     }
 
     @Test
-    void whatAFailedSyncForgotIsWrittenAgainAtTheNextOpening() throws StorageException {
+    void openingTheLogRewritesTheDataOfAFailedSync() throws StorageException {
         SimDisk disk = new SimDisk();
         LogFixture first = new LogFixture(disk.process(), root, SMALL);
         WalLogStore store = first.open();
@@ -564,7 +564,7 @@ class WalLogStoreTest {
     }
 
     @Test
-    void whatIsPreparedOfASegmentIsNotAskedForAgain() throws IOException, StorageException {
+    void theSpaceCheckCountsThePreallocatedPartOfASegment() throws IOException, StorageException {
         SimDisk disk = new SimDisk();
         long segmentBytes = 4 << 20;
         LogFixture sim = new LogFixture(

@@ -52,7 +52,7 @@ class WalRepairTest {
     }
 
     @Test
-    void whatWasMovedBeforeIsNotOverwritten() throws IOException, StorageException {
+    void aSecondWipeKeepsTheFilesOfTheFirst() throws IOException, StorageException {
         Path data = root.resolve("data");
         for (int round = 1; round <= 2; round++) {
             write(data.resolve("wal"), data.resolve("snap"));

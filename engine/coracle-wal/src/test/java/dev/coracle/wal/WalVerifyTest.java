@@ -131,7 +131,7 @@ final class WalVerifyTest {
     }
 
     @Test
-    void whatHoldsNoLogIsNoLog() throws IOException {
+    void reportsAPathThatHasNoLog() throws IOException {
         Path file = Files.write(root.resolve("file"), new byte[] {1});
         for (Path directory :
                 List.of(Files.createDirectory(root.resolve("empty")), file, root.resolve("missing"), log.snap)) {

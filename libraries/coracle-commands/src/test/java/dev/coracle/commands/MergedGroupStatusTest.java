@@ -48,7 +48,7 @@ class MergedGroupStatusTest {
     }
 
     @Test
-    void aLeaderThatDeniesItIsNone() {
+    void reportsNoLeaderIfTheNamedLeaderIsAFollower() {
         reports(1, 0, 1L, 2L, 3L);
         reports(2, 1, 1L, 2L, 3L);
 
@@ -75,7 +75,7 @@ class MergedGroupStatusTest {
     }
 
     @Test
-    void aFollowerWhoseMachineHangsIsNoSpare() {
+    void aFollowerWhoseMachineHangsDoesNotCountAsRedundancy() {
         for (Member host : HOSTS) {
             List<String> warnings = host.id() == 3 ? List.of("its state machine hangs: entry 5") : List.of();
             GroupStatus group = new GroupStatus(

@@ -62,7 +62,7 @@ class BeyondLimitsTest {
     }
 
     @AfterEach
-    void nobodyElseHasNoticed() throws Exception {
+    void checkThatOtherClientsWereUndisturbed() throws Exception {
         try (Bystander last = bystander) {
             for (AutoCloseable resource : opened) {
                 resource.close();

@@ -186,7 +186,7 @@ class GatewayTest extends Served {
     }
 
     @Test
-    void whatIsTooLargeOrNoHttpIsRefusedBeforeItsEnd() throws IOException {
+    void refusesAnOversizedOrMalformedRequestBeforeItsEnd() throws IOException {
         String head = "POST " + PUT + " HTTP/1.1\r\n";
         assertThat(http().send(head + "Content-Length: 9000000000\r\nExpect: 100-continue\r\n\r\n")
                         .answer()

@@ -128,7 +128,7 @@ class JacksonCodecTest {
     record Loop(List<Object> parts) {}
 
     @Test
-    void whatCouldNotBeReadIsNotWritten() {
+    void refusesToEncodeAValueThatCouldNotBeDecoded() {
         assertThatThrownBy(() -> JacksonCodec.of(JSON, Basket.class).encode(new Basket(List.of())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("Basket.empty is written and cannot be read again: Unrecognized field");

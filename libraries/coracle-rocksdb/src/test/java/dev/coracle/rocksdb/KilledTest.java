@@ -40,8 +40,7 @@ class KilledTest {
 
     @Test
     @Tag("slow")
-    void whatWasAcknowledgedIsThereWheneverTheProcessIsKilled()
-            throws IOException, InterruptedException, StorageException {
+    void acknowledgedEntriesSurviveAKillAtAnyTime() throws IOException, InterruptedException, StorageException {
         System.out.println("KilledTest: seed " + SEED);
         Random random = new Random(SEED);
         long acknowledged = 0;

@@ -183,7 +183,7 @@ class RocksDbLogStoreTest {
     }
 
     @Test
-    void whatDoesNotContinueTheLogIsNotWritten() throws StorageException {
+    void refusesEntriesThatDoNotContinueTheLog() throws StorageException {
         try (RocksDbLogStore store = open()) {
             store.append(GROUP, state(2, 1, 0), entries(2, 1, 3, 10));
             assertThatThrownBy(() -> store.append(GROUP, HardState.EMPTY, entries(2, 5, 5, 1)))
@@ -228,7 +228,7 @@ class RocksDbLogStoreTest {
     }
 
     @Test
-    void whatIsReleasedFreesTheDisk() throws StorageException, IOException {
+    void releasingEntriesFreesDiskSpace() throws StorageException, IOException {
         long most = 0;
         try (RocksDbLogStore store = open()) {
             for (int first = 1; first <= 30_000; first += 30) {
@@ -281,7 +281,7 @@ class RocksDbLogStoreTest {
     }
 
     @Test
-    void whatACrashLeftOfACreationIsReplaced() throws StorageException, IOException {
+    void replacesALogWhoseCreationWasInterrupted() throws StorageException, IOException {
         Files.createDirectories(directory().resolve("new.tmp"));
         for (String name : List.of("new.tmp/CURRENT", "000004.log")) {
             Files.write(directory().resolve(name), new byte[] {1});
@@ -313,7 +313,7 @@ class RocksDbLogStoreTest {
     }
 
     @Test
-    void whatIsNoLogIsRefusedAndNotTouched() throws Exception {
+    void refusesAForeignDirectoryWithoutChangingIt() throws Exception {
         Files.createDirectories(directory());
         Files.writeString(directory().resolve("notes.txt"), "mine");
         assertThatThrownBy(this::open)

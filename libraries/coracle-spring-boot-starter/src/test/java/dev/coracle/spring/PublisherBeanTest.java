@@ -128,7 +128,7 @@ class PublisherBeanTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whatHappensDuringTheStartReachesTheEventListeners(boolean onHost) {
+    void eventsDuringTheStartReachTheListeners(boolean onHost) {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(RaftAutoConfiguration.class, RaftHostAutoConfiguration.class))
                 .withPropertyValues(

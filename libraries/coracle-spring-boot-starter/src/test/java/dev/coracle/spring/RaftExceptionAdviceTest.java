@@ -221,7 +221,7 @@ class RaftExceptionAdviceTest {
     }
 
     @Test
-    void whatTheApplicationMakesOfAFailureCounts() throws Exception {
+    void theApplicationsOwnHandlersTakePrecedence() throws Exception {
         assertThat(answer("/own").getStatus()).isEqualTo(404);
         web = MockMvcBuilders.standaloneSetup(new Numbers())
                 .setControllerAdvice(new Teapot(), new RaftExceptionAdvice())

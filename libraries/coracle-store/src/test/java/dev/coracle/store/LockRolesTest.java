@@ -73,7 +73,7 @@ class LockRolesTest {
 
     @Test
     @Tag("slow")
-    void silenceIsNoRefusal() throws Exception {
+    void aMissingResponseDoesNotCountAsARefusal() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
             Store client = Store.builder()
                     .requestTimeout(Duration.ofMillis(100))

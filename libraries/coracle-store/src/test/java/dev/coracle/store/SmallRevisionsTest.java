@@ -90,7 +90,7 @@ class SmallRevisionsTest {
     }
 
     @Test
-    void aStoreOnHostsHasThemToo() throws Exception {
+    void aStoreOnHostsHasSmallRevisions() throws Exception {
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         try (Hosts hosts = new Hosts(folder.resolve("old"))) {
             RaftHost host = hosts.add();
@@ -111,7 +111,7 @@ class SmallRevisionsTest {
     }
 
     @Test
-    void soHasOneThatIsRestoredIntoRunningHosts() throws Exception {
+    void aStoreRestoredIntoRunningHostsHasSmallRevisions() throws Exception {
         try (Hosts hosts = new Hosts(folder)) {
             RaftHost host = hosts.add();
             try (Store store = Hosts.patient().on(host);

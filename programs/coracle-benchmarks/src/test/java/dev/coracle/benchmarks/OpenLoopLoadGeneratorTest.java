@@ -69,7 +69,7 @@ class OpenLoopLoadGeneratorTest {
     }
 
     @Test
-    void whatStillWaitsForRoomAtTheEndIsCountedAndNotSent() throws InterruptedException {
+    void requestsStillQueuedAtTheEndCountAsUnsent() throws InterruptedException {
         OpenLoopLoadGenerator.Result result = loop(2, time -> time + 200).run(100);
 
         assertThat(sent).containsExactly(10L, 20L);

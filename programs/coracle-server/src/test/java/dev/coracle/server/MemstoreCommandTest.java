@@ -238,7 +238,7 @@ class MemstoreCommandTest {
 
     @Test
     @Tag("long")
-    void whoJoinsAClusterThatRaftifysNodesCanBeMembersOfLearnsItsDialect() throws Exception {
+    void aJoinerAdoptsRaftifysDialect() throws Exception {
         Process first = start("--raft-addr", "127.0.0.1:0", "--dialect", "raft-rs", "--exit-with-parent");
         Matcher one = ready(first);
         Process second = startAlone(

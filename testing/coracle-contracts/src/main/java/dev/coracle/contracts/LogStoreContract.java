@@ -86,7 +86,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatWasSyncedIsThereAfterOpeningAgain() throws StorageException {
+    void syncedEntriesSurviveReopening() throws StorageException {
         List<Entry> written = List.of(
                 entry(1, 1, "a"),
                 new Entry(1, 2, EntryType.CONF_CHANGE_V2, null),
@@ -368,7 +368,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatIsNotThereAnyMoreIsNotReadAndIsNoFailure() throws StorageException {
+    void readingTruncatedEntriesReturnsNothing() throws StorageException {
         try (LogStore store = openAndRecover()) {
             store.append(GROUP, state(1, 1, 0), entries(1, 1, 10, 100));
             store.sync();
@@ -430,7 +430,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatIsNotReleasedIsThereAlsoAfterOpeningAgain() throws IOException, StorageException {
+    void unreleasedEntriesSurviveReopening() throws IOException, StorageException {
         save(snapshot(40, 1));
         try (LogStore store = openAndRecover()) {
             store.append(GROUP, state(1, 1, 40), entries(1, 1, 45, 5_000));
@@ -475,7 +475,7 @@ public abstract class LogStoreContract {
     }
 
     @Test
-    void whatIsSyncedIsReadWhileMoreIsOnItsWay() throws StorageException {
+    void syncedEntriesAreReadableWhileLaterOnesAreUnsynced() throws StorageException {
         try (LogStore store = openAndRecover()) {
             long synced = 0;
             for (long next = 1; next < 80; next++) {

@@ -85,7 +85,7 @@ public abstract class SnapshotStoreContract {
     }
 
     @Test
-    void whatIsNotCommittedIsNotThere() throws StorageException, IOException {
+    void anUncommittedSnapshotIsInvisible() throws StorageException, IOException {
         try (Sink sink = store.create(GROUP, snapshot(5, 2))) {
             sink.data().write(new byte[200_000]);
             assertThat(store.list(GROUP)).isEmpty();

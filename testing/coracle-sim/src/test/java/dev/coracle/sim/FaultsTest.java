@@ -12,7 +12,7 @@ class FaultsTest {
     private static final long FIRST_SEED = Long.getLong("coracle.sim.firstSeed", 1);
 
     @Test
-    void whatIsAcknowledgedSurvivesLossPartitionsCrashesAndSnapshots() {
+    void acknowledgedWritesSurviveLossPartitionsCrashesAndSnapshots() {
         int acknowledged = 0;
         int reads = 0;
         int restores = 0;

@@ -174,7 +174,7 @@ class LeaseReadsTest {
     }
 
     @Test
-    void whoWasSentToTakeOverMayDoSoWithinTheLease() {
+    void aTransferTargetMayTakeOverWithinTheLease() {
         start(5, 1L, 2L, 3L);
         long target = other(leader);
         beginLease();
@@ -279,7 +279,7 @@ class LeaseReadsTest {
     }
 
     @Test
-    void whoHearsFromALeaderDoesNotCampaign() {
+    void aFollowerThatHearsFromItsLeaderDoesNotCampaign() {
         start(8, 1L, 2L, 3L);
         cluster.run(TIMEOUT);
         long follower = other(leader);
@@ -301,7 +301,7 @@ class LeaseReadsTest {
     }
 
     @Test
-    void whoForgetsItsLeaderKeepsItsPromiseToIt() {
+    void aFollowerThatForgetsItsLeaderStillHonorsTheLease() {
         start(11, 1L, 2L, 3L);
         cluster.run(TIMEOUT);
         long follower = other(leader);
@@ -321,7 +321,7 @@ class LeaseReadsTest {
     }
 
     @Test
-    void whoIsTheOnlyVoterMayCampaignAtOnce() {
+    void theOnlyVoterMayCampaignImmediately() {
         start(9, 1L);
         cluster.crash(1);
         cluster.restart(1);

@@ -84,7 +84,7 @@ class MemoryLogStoreTest extends LogStoreContract {
     }
 
     @Test
-    void whatDoesNotContinueTheLogIsNotTaken() {
+    void refusesEntriesThatDoNotContinueTheLog() {
         store.append(GROUP, state(2, 1, 0), entries(2, 1, 3, 10));
 
         assertThatThrownBy(() -> store.append(GROUP, HardState.EMPTY, entries(2, 5, 5, 1)))

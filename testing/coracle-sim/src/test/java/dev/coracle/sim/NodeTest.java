@@ -325,7 +325,7 @@ class NodeTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefusedAndHarmsNobody() {
+    void refusesInvalidMessagesAndKeepsRunning() {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         long follower = follower(cluster);
@@ -450,7 +450,7 @@ class NodeTest {
     }
 
     @Test
-    void oneEntryPassesEveryLimitInBytes() {
+    void aSingleEntryMayExceedEveryByteLimit() {
         SimCluster cluster = cluster(
                 config -> config.maxSizePerMessage(1)
                         .maxUncommittedBytes(1)
@@ -682,7 +682,7 @@ class NodeTest {
 
     /** The second one would wait for the first and its caller, but not beyond the transfer, which forbids proposals. */
     @Test
-    void whatWasProposedBeforeATransferIsDone() {
+    void proposalsBeforeATransferComplete() {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
@@ -798,7 +798,7 @@ class NodeTest {
 
     /** Without leases, which keep it from that: {@link LeaseReadsTest}. */
     @Test
-    void whoForgetsItsLeaderVotesForAnotherOneAtOnce() {
+    void aFollowerThatForgetsItsLeaderVotesImmediately() {
         for (boolean forgets : new boolean[] {false, true}) {
             SimCluster cluster =
                     cluster(config -> config.checkQuorum(true).preVote(true).clock(null), 1L, 2L, 3L);
@@ -822,7 +822,7 @@ class NodeTest {
     }
 
     @Test
-    void whoLeadsOrKnowsNoLeaderHasNoneToForget() {
+    void onlyAFollowerWithALeaderCanForgetIt() {
         SimCluster cluster = cluster(1L, 2L, 3L);
         OutcomeRecordingCallback<Boolean> before = new OutcomeRecordingCallback<>();
         cluster.node(1).forgetLeader(deadline(cluster, SECOND), before);

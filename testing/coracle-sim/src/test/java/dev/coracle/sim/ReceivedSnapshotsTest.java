@@ -75,7 +75,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void oneThatIsRefusedIsDeleted() throws Exception {
+    void aRefusedSnapshotIsDeleted() throws Exception {
         receive(1, TERM, 10);
         run();
 
@@ -83,7 +83,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void oneThatIsTooOldIsDeletedAndOneThatIsRecordedStays() throws Exception {
+    void anOutdatedSnapshotIsDeletedUnlessItIsRecorded() throws Exception {
         for (long index : new long[] {10, 20, 15, 10, 20}) {
             receive(2, TERM, index);
             run();
@@ -93,7 +93,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void oneThatIsOvertakenBeforeItsRecordIsDeleted() throws Exception {
+    void aSnapshotThatIsSupersededBeforeItIsRecordedIsDeleted() throws Exception {
         receive(2, TERM, 10);
         receive(2, TERM, 20);
         run();
@@ -150,7 +150,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void oneThatTheDeletionOfItsTwinHasHitIsNotRecorded() throws Exception {
+    void aSnapshotThatWasDeletedWithItsDuplicateIsNotRecorded() throws Exception {
         receive(3, TERM - 1, 10);
         run(agent -> !agent.name().equals("snapshot"));
         receive(2, TERM, 10);
@@ -168,7 +168,7 @@ class ReceivedSnapshotsTest {
 
     /** Otherwise the older change would be applied on top of the snapshot's configuration. */
     @Test
-    void oneIsDroppedWhileACommittedChangeOfMembersWaitsForTheDisk() throws Exception {
+    void aSnapshotIsDroppedWhileACommittedChangeOfMembersWaitsForTheDisk() throws Exception {
         Predicate<Agent> allButTheDisk = agent -> !agent.name().equals("storage");
         byte[] addition = EtcdConfChangeCodec.INSTANCE.encode(new ConfChange(ConfChangeType.ADD_NODE, 4));
         Entry change = new Entry(1, 1, EntryType.CONF_CHANGE, addition);

@@ -258,7 +258,7 @@ class RetentionTest {
     }
 
     @Test
-    void whatIsKeptForAReceiverNeverFillsTheLog() {
+    void entriesRetainedForAReceiverNeverFillTheLog() {
         Run run = new Run(id -> Memory.forEntries(100), UnaryOperator.identity(), false);
         run.beginTransfer(1_000);
         run.write(150);

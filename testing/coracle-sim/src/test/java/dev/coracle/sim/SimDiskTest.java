@@ -50,7 +50,7 @@ final class SimDiskTest {
     }
 
     @Test
-    void whatWasSyncedSurvivesAndTheRestMayNot() throws IOException {
+    void aCrashKeepsSyncedWritesAndMayLoseOthers() throws IOException {
         DiskFile file = createDurably("a");
         file.write(bytes(2000, 1), 0);
         file.sync();
@@ -175,7 +175,7 @@ final class SimDiskTest {
     }
 
     @Test
-    void whatAFailedSyncForgotNoLaterSyncBringsBack() throws IOException {
+    void aLaterSyncDoesNotSaveTheWritesOfAFailedOne() throws IOException {
         DiskFile file = createDurably("a");
         file.write(bytes(10, 1), 0);
         machine.setFault(SimDisk.failing(SimDisk.Operation.SYNC, 1));

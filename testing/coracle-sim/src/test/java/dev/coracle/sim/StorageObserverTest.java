@@ -142,7 +142,7 @@ class StorageObserverTest {
     }
 
     @Test
-    void whatANodeReadsAtItsStartIsToldWithEntriesAndBytes() throws StorageException {
+    void reportsTheEntriesAndBytesReadAtStartup() throws StorageException {
         SimCluster cluster = cluster(UnaryOperator.identity(), 1L);
         propose(cluster, 50);
         assertThat(recorder(1).events).isEmpty();

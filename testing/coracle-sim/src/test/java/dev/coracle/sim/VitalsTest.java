@@ -58,7 +58,7 @@ class VitalsTest {
     }
 
     @Test
-    void oneEntryThatIsNotAppliedAges() {
+    void theAgeOfASingleUnappliedEntryGrows() {
         nodes.cluster.stallApplier(follower, Nodes.FOREVER);
         nodes.writeWithin(1);
         nodes.run(1);

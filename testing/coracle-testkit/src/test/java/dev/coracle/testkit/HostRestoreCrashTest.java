@@ -47,7 +47,7 @@ class HostRestoreCrashTest {
     }
 
     @Test
-    void itLeavesAllGroupsOrCanBeRepeated(@TempDir Path directory) throws Exception {
+    void anInterruptedRestoreIsCompleteOrCanBeRepeated(@TempDir Path directory) throws Exception {
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         try (RaftHost host = RaftHost.builder()
                 .raftAddress("127.0.0.1:0")

@@ -27,7 +27,7 @@ class PrintableResultsTest {
     }
 
     @Test
-    void whatMakesFiguresWorthLessIsNamed() {
+    void listsTheProblemsThatDistortTheResults() {
         BenchmarkPlan plan = Plans.of("--only coracle --rate 1000 --rounds 2");
         results.add(plan.cells().get(0), 0, sample(900, 3, 97));
         results.addLeaderChanges(SystemUnderTest.CORACLE, 1);

@@ -57,7 +57,7 @@ class ChangerTest {
     }
 
     @Test
-    void oneVoterMustStay() {
+    void refusesToRemoveTheLastVoter() {
         assertThat(simple("l1")).isEqualTo("removed all voters");
         assertThat(simple("")).isEqualTo("removed all voters");
         simple("v1");
@@ -101,7 +101,7 @@ class ChangerTest {
     }
 
     @Test
-    void whoIsRemovedAndAddedInOneChangeStartsAfresh() {
+    void removingAndAddingAMemberInOneChangeResetsItsProgress() {
         simple("v1");
         simple("v2");
         simple("l3");

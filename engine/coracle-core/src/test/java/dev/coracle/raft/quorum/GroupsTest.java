@@ -37,7 +37,7 @@ class GroupsTest {
     }
 
     @Test
-    void oneGroupIsNoGroup() {
+    void aSingleGroupCommitsByPlainMajority() {
         assertThat(committed(acked(3, 2, 1), 1, 1, 1)).isEqualTo(2);
         assertThat(committed(acked(5), 1)).isEqualTo(5);
     }

@@ -46,7 +46,7 @@ class MajorityTest {
     }
 
     @Test
-    void whatOthersAcknowledgeDoesNotCount() {
+    void ignoresAcknowledgmentsAndVotesOfNonVoters() {
         assertThat(Majority.committedIndex(IdSet.of(1, 2, 3), Scores.acked(1, 0, 0, 9, 9, 9)))
                 .isZero();
         assertThat(Majority.voteResult(IdSet.of(1, 2, 3), Scores.votes("y__yyy")))

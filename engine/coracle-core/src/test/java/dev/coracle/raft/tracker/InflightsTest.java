@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class InflightsTest {
     @Test
-    void whatIsAddedIsInFlightOldestFirst() {
+    void keepsAddedMessagesOldestFirst() {
         Inflights inflights = filled(10, 0, 5);
         assertThat(indexes(inflights)).containsExactly(0L, 1L, 2L, 3L, 4L);
         assertThat(inflights.bytes()).isEqualTo(100 + 101 + 102 + 103 + 104);
@@ -108,7 +108,7 @@ class InflightsTest {
     }
 
     @Test
-    void itDoesWhatAPlainQueueDoes() {
+    void behavesLikeAPlainQueue() {
         long seed = 12;
         System.out.println("InflightsTest: seed " + seed);
         Random random = new Random(seed);

@@ -47,7 +47,7 @@ class ProgressTrackerTest {
     }
 
     @Test
-    void whoComesIsProbedFromTheLastIndexAndCountsAsActive() {
+    void aNewMemberIsProbedFromTheLastIndexAndCountsAsActive() {
         ProgressTracker tracker = new ProgressTracker(10, 0);
         tracker.apply(List.of(new MemberChange(1, true)), 0);
         tracker.apply(List.of(new MemberChange(2, true)), 7);
@@ -59,7 +59,7 @@ class ProgressTrackerTest {
     }
 
     @Test
-    void whoGoesAndComesBackInOneChangeStartsAfresh() {
+    void removingAndAddingAMemberInOneChangeResetsItsProgress() {
         ProgressTracker tracker = new ProgressTracker(10, 0);
         tracker.apply(List.of(new MemberChange(1, true)), 5);
         tracker.at(0).maybeUpdate(5);

@@ -224,7 +224,7 @@ class HttpDialerTest {
     }
 
     @Test
-    void whatAGoNodePassesOnInAnothersNameIsDroppedAndTheStreamLasts() throws Exception {
+    void dropsAProposalRelayedForAnotherNodeAndKeepsTheStream() throws Exception {
         RawServer peer = peer();
         HttpTransport transport = open(config());
         transport.setPeer(2, peer.address());

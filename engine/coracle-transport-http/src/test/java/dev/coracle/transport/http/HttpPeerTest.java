@@ -154,7 +154,7 @@ class HttpPeerTest {
         "GET /raft/stream/message/2, 1000, 3.4.23, , , 412, to field mismatch",
         "GET /raft/stream/message/8, 1000, 99.0.0, 3.5.9, 1, 412, no certificate for 8",
     })
-    void whoeverDoesNotFitGetsNoStream(
+    void refusesAnInvalidStreamRequestAndKeepsTheConnection(
             String request, String cluster, String version, String least, String receiver, int status, String text)
             throws Exception {
         HttpTransport transport =
@@ -530,14 +530,14 @@ class HttpPeerTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"hello\r\n\r\n", "\0\0\0\0\0\0\0\0\r\n\r\n", "GET /raft/probing HTTP/1.1\r\nno header\r\n\r\n"})
-    void whoeverSpeaksNoHttpIsTurnedAway(String text) throws Exception {
+    void closesAConnectionThatDoesNotSpeakHttp(String text) throws Exception {
         RawClient client = client(open());
         client.send(text);
         assertThat(client.ends()).isTrue();
     }
 
     @Test
-    void aHeadWithoutEndIsTurnedAway() throws Exception {
+    void closesAConnectionWithAnEndlessHeader() throws Exception {
         HttpTransport transport = open();
         RawClient client = client(transport);
         String line = "X-Filler: " + "x".repeat(1_000) + "\r\n";
@@ -551,14 +551,14 @@ class HttpPeerTest {
     }
 
     @Test
-    void whoeverSaysNothingIsTurnedAway() throws Exception {
+    void closesAConnectionThatSendsNothing() throws Exception {
         RawClient client = client(
                 open(config(1).handshakeTimeout(Duration.ofMillis(50)).silenceTimeout(Duration.ofMillis(50)), inbound));
         assertThat(client.ends()).isTrue();
     }
 
     @Test
-    void whoeverStopsWithinARequestIsTurnedAway() throws Exception {
+    void closesAConnectionThatStallsDuringARequest() throws Exception {
         RawClient client = client(open(config(1).silenceTimeout(Duration.ofMillis(50)), inbound));
         client.send("POST /raft HTTP/1.1\r\nContent-Length: 100\r\n" + SIGNED + "\r\n")
                 .send((byte) 8);
@@ -566,7 +566,7 @@ class HttpPeerTest {
     }
 
     @Test
-    void connectionsBeyondTheLimitAreTurnedAway() throws Exception {
+    void refusesConnectionsBeyondTheLimit() throws Exception {
         HttpTransport transport = open(config(1).maxConnections(2), inbound);
         RawClient first = client(transport);
         RawClient second = client(transport);

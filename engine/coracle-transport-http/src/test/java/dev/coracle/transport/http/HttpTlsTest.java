@@ -186,7 +186,7 @@ class HttpTlsTest {
     }
 
     @Test
-    void whoeverSpeaksWithoutTlsReachesNothing() throws Exception {
+    void aPlaintextPeerCannotConnect() throws Exception {
         HttpTransport b =
                 open(2, client(2), new RecordingInbound(), new MemorySnapshotStore(), new LinkedBlockingQueue<>());
         RecordingInbound inbound = new RecordingInbound();

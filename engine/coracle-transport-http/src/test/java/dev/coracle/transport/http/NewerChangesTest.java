@@ -146,7 +146,7 @@ class NewerChangesTest {
     }
 
     @Test
-    void thoseOfOthersAreDropped() throws Exception {
+    void aNewerChangeProposedByAnotherNodeIsDropped() throws Exception {
         Outcome<Object> leads = new Outcome<>();
         node.propose(new byte[1], deadline(), leads);
         assertThat(leads.get()).isEqualTo(1);

@@ -289,7 +289,7 @@ class CallTest {
     }
 
     @Test
-    void whoIsNotAdmittedIsRefused() throws Exception {
+    void refusesACallerThatIsNotAdmitted() throws Exception {
         TcpTransport b = open(config(2).admission(new Admission() {
             @Override
             public Verdict admitCall(long from, Connection connection) {

@@ -344,7 +344,7 @@ class FramedCallsTest {
     }
 
     @Test
-    void whatWasSentToANodeThatVanishesMayBeDoneAndTheNextOneIsReached() throws Exception {
+    void aCallToAClosingNodeMayHaveArrivedAndTheClientReconnects() throws Exception {
         TcpTransport node = node("127.0.0.1:0");
         String address = node.boundAddress();
         TcpClient client = client(address);

@@ -128,7 +128,7 @@ class HostileStreamsTest {
     }
 
     @Test
-    void whoeverSendsThemGetsAnEndAndEverybodyElseGoesOn() throws Exception {
+    void mutatedFramesEndOnlyTheirOwnConnection() throws Exception {
         Mutations mutations = new Mutations("frames at a port", SEED);
         RecordingInbound inbound = new RecordingInbound();
         MemorySnapshotStore snapshots = new MemorySnapshotStore();

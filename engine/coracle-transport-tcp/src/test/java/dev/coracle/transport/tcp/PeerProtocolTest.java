@@ -134,7 +134,7 @@ class PeerProtocolTest {
         "1, 77, 0, 6, 1, REMOVED, 'node 6 was removed from the cluster'",
         "1, 77, 0, 8, 1, IDENTITY, 'no certificate for 8'",
     })
-    void whoeverDiffersIsToldWhatDiffers(
+    void aRefusedHandshakeNamesTheMismatch(
             int version, long cluster, long group, long node, long receiver, RefusalCode code, String text)
             throws Exception {
         TcpTransport transport = open(

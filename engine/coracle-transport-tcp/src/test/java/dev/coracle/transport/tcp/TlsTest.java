@@ -324,7 +324,7 @@ class TlsTest {
     }
 
     @Test
-    void whoeverSpeaksWithoutTlsReachesNothing() throws Exception {
+    void aPlaintextPeerCannotConnect() throws Exception {
         TcpTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
         RecordingInbound inbound = new RecordingInbound();
         TcpTransport a = open(1, null, inbound, TransportListener.NONE);

@@ -12,7 +12,7 @@ final class OverwrittenEntryFilterTest {
     private record Written(long record, long index) {}
 
     @Test
-    void whatALaterEntryReplacedDoesNotCount() {
+    void excludesOverwrittenEntries() {
         OverwrittenEntryFilter survivors = new OverwrittenEntryFilter();
         survivors.cut(4, 6);
 

@@ -225,7 +225,7 @@ class MixedClusterTest {
     }
 
     @Test
-    void whoMissedTooMuchGetsASnapshotFromTheOtherLanguage() throws Exception {
+    void aLaggingMemberGetsASnapshotFromTheOtherLanguage() throws Exception {
         play(3, cluster -> {
             Member java = cluster.member(1);
             cluster.start(1, JAVA);

@@ -234,7 +234,7 @@ class RaftexampleTest {
     }
 
     @Test
-    void whoAsksForItGetsGosPromises() throws Exception {
+    void optionsSelectTheWeakerGuaranteesOfTheGoExample() throws Exception {
         RaftexampleOptions options = alone();
         options.ack = RaftexampleOptions.Ack.PROPOSED;
         options.read = RaftexampleOptions.Read.LOCAL;
@@ -245,7 +245,7 @@ class RaftexampleTest {
     }
 
     @Test
-    void whatWouldHarmGoNodesIsRefusedUnlessAskedFor() throws Exception {
+    void refusesInputThatWouldHarmGoNodesUnlessUnchecked() throws Exception {
         RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
         RaftexampleNode node = start(options);
         for (String bad : List.of("ftp://bad", "127.0.0.1:1", "", "http://a", "http://a:1/", "http://a:70000")) {

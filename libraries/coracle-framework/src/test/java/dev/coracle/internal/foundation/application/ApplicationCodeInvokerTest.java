@@ -356,7 +356,7 @@ class ApplicationCodeInvokerTest {
     }
 
     @Test
-    void theThreadThatKeepsTheProcessAliveIsNoDaemonWhoeverStartsIt() throws Exception {
+    void theKeepAliveThreadIsNotADaemonEvenIfADaemonStartsIt() throws Exception {
         CompletableFuture<Boolean> daemon = new CompletableFuture<>();
         Thread starter = new Thread(() -> World.real()
                 .threads()

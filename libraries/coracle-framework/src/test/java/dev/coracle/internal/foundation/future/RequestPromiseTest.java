@@ -76,7 +76,7 @@ class RequestPromiseTest {
     }
 
     @Test
-    void whoOnlyWaitsNeedsNoExecutor() throws Exception {
+    void joinNeedsNoExecutor() throws Exception {
         dependents.shutdown();
         RequestPromise<String> promise = answersOn(dependents).newPromise();
         CompletableFuture<String> waited = new CompletableFuture<>();
@@ -160,7 +160,7 @@ class RequestPromiseTest {
 
     /** Whatever a future depends on, and whenever that is answered: the node's thread runs nothing. */
     @Test
-    void whatDependsOnSeveralFuturesNeverRunsOnTheNode() throws Exception {
+    void callbacksOfAllOfNeverRunOnTheNodesThread() throws Exception {
         CyclicBarrier barrier = new CyclicBarrier(2);
         for (int i = 0; i < 5_000; i++) {
             RequestPromise<String> promise = answersOn(dependents).newPromise();

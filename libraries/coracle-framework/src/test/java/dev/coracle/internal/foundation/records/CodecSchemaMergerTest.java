@@ -58,7 +58,7 @@ class CodecSchemaMergerTest {
     }
 
     @Test
-    void whatWasRemovedMayComeBackOnlyAsItWas() {
+    void aRemovedFieldMayReturnOnlyUnchanged() {
         assertThat(changes(Second.class, First.class, Third.class))
                 .containsExactly("Third.email is in the place of the removed note");
         assertThat(changes(Second.class, null, Long.class)).containsExactly("rows changed from record Second to Long");

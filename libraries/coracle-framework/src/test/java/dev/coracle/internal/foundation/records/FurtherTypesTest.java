@@ -147,7 +147,7 @@ class FurtherTypesTest {
     }
 
     @Test
-    void whatCouldNotBeDecodedIsRefused() {
+    void refusesTypesAndValuesThatCouldNotBeDecoded() {
         record Nest<T>(T value, Nest<List<T>> next) {}
         record Endless(Nest<String> nest) {}
         record Unordered(SortedSet<Currency> set) {}

@@ -50,7 +50,7 @@ class LenientResultDecoderTest {
     }
 
     @Test
-    void thoseInTheMiddleAreNeverGuessed() {
+    void unknownFieldsInTheMiddleNeedTheWritersSchema() {
         assertThatThrownBy(() -> LenientResultDecoder.decode(EARLIER, NESTED))
                 .matches(LenientResultDecoder::needsShape);
         assertThatThrownBy(() -> LenientResultDecoder.decode(EARLIER, NESTED, LenientResultDecoder.shapeOf(EARLIER)))

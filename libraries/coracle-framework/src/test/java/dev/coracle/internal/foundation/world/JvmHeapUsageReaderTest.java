@@ -76,7 +76,7 @@ class JvmHeapUsageReaderTest {
     @Test
     @Tag("slow")
     @Timeout(60)
-    void whatYoungCollectionsOfG1HavePromotedCounts() throws Exception {
+    void countsObjectsThatG1PromotedInYoungCollections() throws Exception {
         assertThat(run(Filler.class, "-Xms64m -Xmx64m -Xmn4m -XX:+UseG1GC -XX:InitiatingHeapOccupancyPercent=100"))
                 .isBetween(50, 70);
     }

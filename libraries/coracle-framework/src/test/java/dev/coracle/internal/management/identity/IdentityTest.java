@@ -154,7 +154,7 @@ class IdentityTest {
     }
 
     @Test
-    void whatContradictsTheDirectoryIsRefused() throws Exception {
+    void refusesSettingsThatContradictTheDirectory() throws Exception {
         cluster.start("a").propose("one").join();
         cluster.stop("a");
         refuses(

@@ -373,7 +373,7 @@ class MembershipTest {
 
     /** The snapshot of the one that stays says where the others once were, and is restored after they said where they are. */
     @Test
-    void whatMembersSayOfTheirAddressesOutlivesTheRestoreOfASnapshot() throws Exception {
+    void announcedAddressesSurviveTheRestoreOfASnapshot() throws Exception {
         cluster.with(builder -> builder.catchUpEntries(0));
         Raft<String, Long, Journal> first = cluster.start("a");
         join("b", first);

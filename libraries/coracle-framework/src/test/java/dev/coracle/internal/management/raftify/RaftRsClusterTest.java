@@ -90,7 +90,7 @@ class RaftRsClusterTest {
     }
 
     @Test
-    void whoJoinsLearnsTheDialectAndEveryMemberTakesRequests() throws Exception {
+    void aJoinerAdoptsTheDialectAndEveryMemberTakesRequests() throws Exception {
         cluster.with(builder -> builder.raftAddress("127.0.0.1:0"));
         Raft<String, Long, Journal> a = create();
         Raft<String, Long, Journal> b = join("b", a);
@@ -334,7 +334,7 @@ class RaftRsClusterTest {
     }
 
     @Test
-    void whatHasNoPlaceInTheDialectIsRefused() throws Exception {
+    void refusesFeaturesThatTheDialectLacks() throws Exception {
         Raft<String, Long, Journal> a = create();
         assertThatThrownBy(() -> a.propose("").join())
                 .isInstanceOf(CompletionException.class)

@@ -71,7 +71,7 @@ class RaftifyGrpcRequestHandlerTest {
     }
 
     @Test
-    void whatIsNoCommandDoesNotGetIntoTheLog() {
+    void anUndecodableCommandIsNotAppended() {
         Bytes noUtf8 = Bytes.of((byte) 0xff);
         assertThat(client.propose(new ProposeArgs(noUtf8), TIMEOUT).join().error())
                 .contains("not a valid command");
@@ -149,7 +149,7 @@ class RaftifyGrpcRequestHandlerTest {
     }
 
     @Test
-    void whatWouldHarmTheMembersFilesAndIdsIsRejected() {
+    void rejectsChangesWithInvalidAddressesOrIds() {
         rejects(ConfChangeType.ADD_NODE, 0, "127.0.0.1", "host:port");
         // It would be a line of its own in the file that says who a member is.
         rejects(ConfChangeType.ADD_NODE, 0, "x\nstate=left\n:80", "control characters");

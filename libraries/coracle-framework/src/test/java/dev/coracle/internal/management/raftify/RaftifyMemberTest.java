@@ -213,7 +213,7 @@ class RaftifyMemberTest {
     }
 
     @Test
-    void itLeaves() throws Exception {
+    void aMemberLeavesTheCluster() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("a", one);
         two.propose("a").join();
@@ -224,7 +224,7 @@ class RaftifyMemberTest {
     }
 
     @Test
-    void whoIsRemovedAndNeverToldEndsAllTheSame() throws Exception {
+    void aRemovedMemberStopsEvenIfItIsNotNotified() throws Exception {
         FakeRaftify one = raftify().keepingLeader();
         Raft<String, Long, Journal> two = join("b", one);
         // Without this voter, the forgotten member could win an election before its removal is committed.
@@ -246,7 +246,7 @@ class RaftifyMemberTest {
     }
 
     @Test
-    void whoHearsOfNoLeaderAndIsAMemberStillWaits() throws Exception {
+    void aMemberWithoutALeaderKeepsRunningUnlessRemoved() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("b", one);
         Raft<String, Long, Journal> three = join("c", one);
@@ -285,7 +285,7 @@ class RaftifyMemberTest {
     }
 
     @Test
-    void whoWasRemovedStaysSoAfterEverybodyRestarted() throws Exception {
+    void aRemovedMemberStaysRemovedAfterAllMembersRestart() throws Exception {
         cluster.with(builder -> builder.catchUpEntries(0));
         Raft<String, Long, Journal> a = cluster.start("a", builder -> builder.dialect(Dialect.RAFT_RS));
         Raft<String, Long, Journal> b = cluster.start("b", builder -> builder.join(a.raftAddress()));

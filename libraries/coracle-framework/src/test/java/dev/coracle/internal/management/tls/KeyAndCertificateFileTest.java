@@ -71,7 +71,7 @@ class KeyAndCertificateFileTest {
         "keytool.jks, keytool.jks, secret",
         "no-password.p12, no-password.p12, ''"
     })
-    void whatTheJdkReadsIsRead(String certificate, String key, String password) throws IOException {
+    void readsTheFormatsThatTheJdkSupports(String certificate, String key, String password) throws IOException {
         List<X509Certificate> certificates = read(certificate, password).certificates();
         assertThat(CertificateChains.presentedBy(KeyManagerBuilder.manager(read(key, password), certificates), true))
                 .containsExactlyInAnyOrderElementsOf(certificates);

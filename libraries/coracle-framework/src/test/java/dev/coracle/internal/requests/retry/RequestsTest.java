@@ -144,7 +144,7 @@ class RequestsTest {
     }
 
     @Test
-    void readsByLeaseSeeWhatWasAcknowledgedWhoeverIsAsked() throws Exception {
+    void leaseReadsOnAnyMemberSeeAcknowledgedWrites() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(3));
         for (int i = 1; i <= 150; i++) {
             long count = rafts.get(i % 3).propose("line " + i, Cluster.PATIENCE).join();

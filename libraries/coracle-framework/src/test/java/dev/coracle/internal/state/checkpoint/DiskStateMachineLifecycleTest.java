@@ -613,7 +613,7 @@ class DiskStateMachineLifecycleTest {
     }
 
     @Test
-    void whatCannotWorkIsRefused() throws Exception {
+    void refusesUnsupportedSettingsAndASharedMachine() throws Exception {
         assertThatThrownBy(Raft.builder(new FileJournal(), Codec.utf8(), Codec.int64())
                         .raftAddress("127.0.0.1:0")
                         .inMemory()::start)

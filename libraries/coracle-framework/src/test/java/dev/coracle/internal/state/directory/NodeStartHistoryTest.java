@@ -27,7 +27,7 @@ class NodeStartHistoryTest {
     }
 
     @Test
-    void whatWasWrittenLastIsRead() throws IOException {
+    void readsTheLatestHistory() throws IOException {
         assertThat(read().ids()).isEmpty();
         for (long start = 1; start <= 5; start++) {
             read().with(start).write(disk, directory);

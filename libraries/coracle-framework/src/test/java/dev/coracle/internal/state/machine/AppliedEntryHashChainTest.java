@@ -103,7 +103,7 @@ class AppliedEntryHashChainTest {
     }
 
     @Test
-    void whatIsWatchedMayAddNothing() {
+    void aWatchedIndexWithoutACommandHasThePreviousHash() {
         fill(chain, 1, 10);
         Point ten = chain.end();
         chain.watch(12);
@@ -113,7 +113,7 @@ class AppliedEntryHashChainTest {
     }
 
     @Test
-    void whatIsWatchedTooLateIsNotKnown() {
+    void anIndexThatIsWatchedTooLateHasNoHash() {
         fill(chain, 1, AppliedEntryHashChain.HISTORY_SIZE + 100);
         chain.watch(50);
         fill(chain, AppliedEntryHashChain.HISTORY_SIZE + 101, AppliedEntryHashChain.HISTORY_SIZE + 200);
@@ -222,7 +222,7 @@ class AppliedEntryHashChainTest {
 
     /** The loop watches indexes while the applier goes on: what it finds must be the hash of just that index. */
     @Test
-    void whatIsWatchedIsFoundAsItWasWhoeverIsFaster() throws Exception {
+    void aWatchedIndexHasTheRightHashDuringConcurrentAdds() throws Exception {
         int count = 1_000_000;
         int[] hashes = new int[count + 1];
         AppliedEntryHashChain alone = new AppliedEntryHashChain();

@@ -189,7 +189,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void whatWasConfirmedByAnotherLeaderIsNotHeldAgainstAFollower() {
+    void aFormerLeadersWrongHashDoesNotStopAFollower() {
         start(3);
         node(1).applyWrongly(1);
         node(2).apply(1, 1);
@@ -232,7 +232,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void aFollowerThatIsAlwaysBehindIsComparedAllTheSame() {
+    void aFollowerThatIsAlwaysBehindIsStillCompared() {
         start(3);
         node(3).applyWrongly(1);
         int rounds = 0;
@@ -257,7 +257,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void whatWasFoundBeforeASnapshotIsNotHeldAgainstWhoeverGotIt() {
+    void restoringASnapshotClearsAnEarlierMismatch() {
         start(3);
         node(1).apply(1, 5);
         node(2).apply(1, 5);

@@ -107,7 +107,7 @@ class RequestFormatVersionTableTest {
         "0821 2208 1202 0a00 1202 0a00,               value 2 in field 2 of PageRequest",
         "0823 1001,                                   field 2 of Status"
     })
-    void whatNoLevelHasIsFound(String hex, String unknown) {
+    void detectsPartsOfARequestThatNoLevelSupports(String hex, String unknown) {
         assertThat(Wire.REQUESTS.decode(bytes(hex)))
                 .isInstanceOfSatisfying(
                         Request.Partial.class,

@@ -128,7 +128,7 @@ class WireTest {
     }
 
     @Test
-    void whatIsWrittenIsReadBack() {
+    void requestsAndRepliesRoundTrip() {
         assertThat(requests)
                 .map(request -> Wire.REQUESTS.decode(Wire.REQUESTS.encode(request)))
                 .isEqualTo(requests);

@@ -37,7 +37,7 @@ class ImmutableLongToStringMapTest {
     }
 
     @Test
-    void whatIsRemovedLeavesNoBytes() {
+    void removingAllKeysLeavesNoHeapBytes() {
         long seed = System.nanoTime();
         System.out.println("seed " + seed);
         Random random = new Random(seed);

@@ -102,7 +102,7 @@ class InMemoryMapStateMachineTest {
     }
 
     @Test
-    void whatIsAppliedWhileASnapshotIsWrittenIsNotInIt() throws IOException {
+    void aSnapshotExcludesCommandsAppliedWhileItIsWritten() throws IOException {
         InMemoryMapStateMachine store = new InMemoryMapStateMachine();
         for (int key = 0; key < 10_000; key++) {
             store.apply(new InsertCommand(key, "before"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class RocksDbMapStateMachineTest {
     @Test
-    void itBehavesAsTheMapOnTheHeap(@TempDir Path directory) throws Exception {
+    void behavesLikeTheMapOnTheHeap(@TempDir Path directory) throws Exception {
         InMemoryMapStateMachine heap = new InMemoryMapStateMachine();
         heap.apply(new InsertCommand(Long.MIN_VALUE, "from the heap"));
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();

@@ -101,7 +101,7 @@ class ConfigTest {
     }
 
     @Test
-    void whatIsLeftOutHasTheDefaultOfTheFramework() throws Exception {
+    void omittedSettingsHaveTheFrameworksDefaults() throws Exception {
         assertThat(read(file(""))).isEqualTo(RaftifyConfig.DEFAULT);
         RaftifyConfig config = read(file("[raft_config]\nheartbeat_tick = 2\n"));
         assertThat(config.heartbeatTicks()).isEqualTo(2);
@@ -109,7 +109,7 @@ class ConfigTest {
     }
 
     @Test
-    void whatIsAskedForAndNotDoneIsWarnedAbout() throws Exception {
+    void warnsAboutUnsupportedSettings() throws Exception {
         Path file = file("save_compacted_logs = true\n[raft_config]\nomit_heartbeat_log = false\n");
         assertThat(read(file).warnings())
                 .hasSize(2)

@@ -107,7 +107,7 @@ class SettingsFileTest {
             [[raft.peers]]; port = 1                               | raft.peers            | its own cluster
             node.id = 2                                            | node.id               | its own cluster
             """)
-    void whatWouldBeMisreadIsRefused(String text, String key, String reason) throws IOException {
+    void refusesAmbiguousValues(String text, String key, String reason) throws IOException {
         assertThat(error(text.replace(';', '\n'), ADDRESS)).contains("a.toml: " + key, reason);
     }
 
@@ -132,7 +132,7 @@ class SettingsFileTest {
             request_timeout = '500ms'          | --request-timeout | PT0.5S
             data_dir = 'a'; [storage]; log_dir = 'a'; tls = false; peers = [] | --data-dir | a
             """)
-    void whatIsClearIsUnderstood(String text, String option, String value) throws IOException {
+    void acceptsUnambiguousValues(String text, String option, String value) throws IOException {
         assertThat(error("[memstore]\n" + text.replace(';', '\n'), ADDRESS)).isEmpty();
         assertThat(command.getParseResult().matchedOption(option).<Object>getValue())
                 .hasToString(value);
@@ -201,7 +201,7 @@ class SettingsFileTest {
                 "HOME",
                 "MEMBER"
             })
-    void aScriptsOwnVariableIsNoMisspelling(String name) {
+    void aScriptsOwnVariableIsNotReportedAsAMisspelling(String name) {
         assertThat(UnusedEnvironmentVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))
                 .hasSize(1);
     }

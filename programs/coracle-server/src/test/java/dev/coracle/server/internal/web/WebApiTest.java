@@ -132,7 +132,7 @@ class WebApiTest {
     }
 
     @Test
-    void aPlusSignIsNoSpace() throws Exception {
+    void aPlusSignIsNotDecodedAsASpace() throws Exception {
         put("/store/3/1+1");
         assertThat(get("/store/3").text()).isEqualTo("1+1");
     }
@@ -186,7 +186,7 @@ class WebApiTest {
     }
 
     @Test
-    void whatIsNotThereIsNotFoundAndWhatIsThereOtherwiseIsNotAllowed() throws Exception {
+    void anUnknownPathGets404AndAWrongMethod405() throws Exception {
         assertThat(get("/nothing").status()).isEqualTo(404);
         assertThat(put("/store/1").status()).isEqualTo(400);
         assertThat(get("/store/1/x").status()).isEqualTo(405);
@@ -296,7 +296,7 @@ class WebApiTest {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void whoCannotLeadDoesNotCampaign() throws Exception {
+    void aLearnerRefusesToCampaign() throws Exception {
         List<String> addresses = Ports.addresses(2);
         List<Member> members = List.of(
                 new Member(1, addresses.get(0), Member.Role.LEADER),
@@ -386,7 +386,7 @@ class WebApiTest {
     }
 
     @Test
-    void whatDoesNotFitTheStateIsAConflict() throws Exception {
+    void aRequestThatConflictsWithTheMembershipGets409() throws Exception {
         put("/store/12/there-is-a-leader-now");
         assertThat(post("/leave_joint").status()).isEqualTo(409);
         assertThat(post("/leave").status()).isEqualTo(409);

@@ -147,7 +147,7 @@ class OutgoingCallsTest {
     }
 
     @Test
-    void whatComesWhileTwoBundlesAreUnansweredFormsTheNext() {
+    void callsFormTheNextBundleWhileTwoAreOutstanding() {
         closeWindow();
         var unused = List.of(send(3), send(4), send(5));
         assertThat(frames).isEmpty();

@@ -298,7 +298,7 @@ public class FrameConnectionTest {
     }
 
     @Test
-    void whoeverDiffersIsToldWhatDiffers() throws Exception {
+    void aRefusedHandshakeNamesTheMismatch() throws Exception {
         TcpTransport transport = open(config(1), inbound);
         RawPeer peer = peer(transport);
         peer.send(HandshakeCodec.INSTANCE.encode(handshake(CLUSTER + 1)));
@@ -338,7 +338,7 @@ public class FrameConnectionTest {
     }
 
     @Test
-    void whoeverSaysNothingIsClosed() throws Exception {
+    void closesAConnectionThatSendsNoHandshake() throws Exception {
         TcpTransport transport = open(config(1).handshakeTimeout(Duration.ofMillis(50)), inbound);
         try (Socket silent = connect(transport);
                 Socket half = connect(transport)) {

@@ -235,7 +235,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whatIsHeldOfAnotherSnapshotOfTheSameNameIsSentAnew() throws Exception {
+    void aPartOfAnotherSnapshotWithTheSameIdIsNotResumed() throws Exception {
         byte[] data = {5, 6, 7, 8};
         sending.put(METADATA, data);
         TcpTransport b = open(config(2, receiving), receiver);
@@ -384,7 +384,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void oneThatWaitsGivesWayToANewerOneOfAnotherSender() throws Exception {
+    void anInterruptedTransferYieldsToANewerSnapshotOfAnotherSender() throws Exception {
         TcpTransport b = open(config(2, receiving).snapshotResumeTimeout(Duration.ofHours(1)), receiver);
         sendHalf(b, 1, METADATA);
         // Until the break is seen, it does not wait; each of these also replaces the one before it.
@@ -395,7 +395,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void oneThatWaitsMakesRoomForAnother() throws Exception {
+    void anInterruptedTransferYieldsItsSlotToAnother() throws Exception {
         TcpTransport b =
                 open(config(2, receiving).maxIncomingSnapshots(1).snapshotResumeTimeout(Duration.ofHours(1)), receiver);
         sendHalf(b, 1, METADATA);
@@ -569,7 +569,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void oneThatWaitsForItsTurnCanBeRemoved() throws Exception {
+    void removingAPeerFailsItsQueuedTransfer() throws Exception {
         sending.put(METADATA, new byte[10]);
         TcpTransport b = open(config(2, receiving), receiver);
         TcpTransport a = open(config(1, sending).maxOutgoingSnapshots(1), sender);

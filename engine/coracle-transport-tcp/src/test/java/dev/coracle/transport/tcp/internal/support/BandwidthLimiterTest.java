@@ -24,7 +24,7 @@ class BandwidthLimiterTest {
     }
 
     @Test
-    void soManyBytesPassInASecond() {
+    void limitsTheBytesPerSecond() {
         BandwidthLimiter throttle = new BandwidthLimiter(noTime(), 1_000_000);
         long bytes = 0;
         int chunk = 7_919;

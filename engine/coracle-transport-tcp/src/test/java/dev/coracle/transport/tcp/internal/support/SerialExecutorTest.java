@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SerialExecutorTest {
     @Test
-    void whateverATaskThrowsTheNextOnesRunInTheirOrder() {
+    void laterTasksRunInOrderAfterATaskThrows() {
         List<String> ran = new ArrayList<>();
         SerialExecutor executor = new SerialExecutor(Runnable::run);
         executor.execute(() -> {
