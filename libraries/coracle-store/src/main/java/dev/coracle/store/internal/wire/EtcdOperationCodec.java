@@ -232,14 +232,15 @@ public final class EtcdOperationCodec {
 
         @Override
         protected void write(Op.Txn txn, ProtobufWriter out) throws IOException {
-            for (Compare condition : txn.conditions()) {
-                out.message(1, COMPARE, condition);
-            }
-            for (Op op : txn.success()) {
-                out.message(2, operations, op);
-            }
-            for (Op op : txn.failure()) {
-                out.message(3, operations, op);
+            write(1, COMPARE, txn.conditions(), out);
+            write(2, operations, txn.success(), out);
+            write(3, operations, txn.failure(), out);
+        }
+
+        private static <T> void write(int number, ProtobufCodec<T> codec, List<T> values, ProtobufWriter out)
+                throws IOException {
+            for (int i = 0; i < values.size(); i++) {
+                out.message(number, codec, values.get(i));
             }
         }
 

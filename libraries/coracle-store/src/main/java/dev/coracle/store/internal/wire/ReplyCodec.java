@@ -1,9 +1,7 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.WireFormat;
 import dev.coracle.Codec;
-import dev.coracle.codec.internal.ProtobufOutput;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
@@ -11,7 +9,6 @@ import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
@@ -21,7 +18,7 @@ import java.time.Duration;
 final class ReplyCodec implements Codec<StoreResponse> {
     private static final int REFUSED = 1;
     private static final int DONE = 2;
-    private static final int RAN = 3;
+    static final int RAN = 3;
     private static final int LEASE = 4;
     private static final int STATUS = 5;
     private static final int TURN = 6;
@@ -29,51 +26,8 @@ final class ReplyCodec implements Codec<StoreResponse> {
 
     @Override
     public byte[] encode(StoreResponse reply) {
-        if (reply instanceof StoreResponse.Ran ran
-                && ran.result().results().size() == 1
-                && ran.result().results().get(0) instanceof Result.Put put
-                && put.previous() == null
-                && put.revision() > 0
-                && put.revision() == ran.result().revision()
-                && ran.result().succeeded()) {
-            return encodePut(ran.clusterId(), put.revision());
-        }
-        return wrap(reply).encode();
-    }
-
-    /**
-     * Encodes the reply to a simple put by hand, producing the same bytes as the general encoder. This fast path exists
-     * because every member encodes each such reply to store it in the client's session, and the general encoder would
-     * measure and write six nested messages.
-     */
-    private static byte[] encodePut(long clusterId, long revision) {
-        int header = 1 + ProtobufOutput.varintSize(revision);
-        int txn = 2 * header + 10;
-        ByteBuffer out = ByteBuffer.allocate(5 + ProtobufOutput.varintSize(clusterId) + txn);
-        number(out, StoreMessageEnvelope.KIND, RAN);
-        number(out, StoreMessageEnvelope.NUMBERS, clusterId);
-        head(out, StoreMessageEnvelope.RESULT, txn);
-        head(out, 1, header); // TxnResponse.header
-        number(out, 3, revision);
-        number(out, 2, 1); // TxnResponse.succeeded
-        head(out, 3, header + 4); // TxnResponse.responses
-        head(out, 2, header + 2); // ResponseOp.response_put
-        head(out, 1, header); // PutResponse.header
-        number(out, 3, revision);
-        return out.array();
-    }
-
-    private static void head(ByteBuffer out, int field, int length) {
-        out.put((byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)).put((byte) length);
-    }
-
-    private static void number(ByteBuffer out, int field, long value) {
-        out.put((byte) (field << 3 | WireFormat.WIRETYPE_VARINT));
-        long rest = value;
-        for (; rest >>> 7 != 0; rest >>>= 7) {
-            out.put((byte) (rest | 0x80));
-        }
-        out.put((byte) rest);
+        byte[] bytes = reply instanceof StoreResponse.Ran ran ? SingleKeyCodec.encode(ran) : null;
+        return bytes != null ? bytes : wrap(reply).encode();
     }
 
     static StoreMessageEnvelope wrap(StoreResponse reply) {
@@ -121,7 +75,11 @@ final class ReplyCodec implements Codec<StoreResponse> {
 
     @Override
     public StoreResponse decode(byte[] bytes) {
-        StoreMessageEnvelope in = StoreMessageEnvelope.decode(bytes);
+        StoreResponse reply = SingleKeyCodec.decodeReply(bytes);
+        return reply != null ? reply : read(StoreMessageEnvelope.decode(bytes));
+    }
+
+    private static StoreResponse read(StoreMessageEnvelope in) {
         return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
             case REFUSED ->
                 new StoreResponse.Refused(readKind(in.number(0)), in.bytes(0).toStringUtf8());

@@ -49,7 +49,8 @@ final class RequestCodec implements LeveledCodec<Request> {
 
     @Override
     public byte[] encode(Request request) {
-        return wrap(request).encode();
+        byte[] bytes = SingleKeyCodec.encode(request);
+        return bytes != null ? bytes : wrap(request).encode();
     }
 
     private static StoreMessageEnvelope wrap(Request request) {
@@ -107,6 +108,10 @@ final class RequestCodec implements LeveledCodec<Request> {
 
     @Override
     public Request decode(byte[] bytes) {
+        Request request = SingleKeyCodec.decodeRequest(bytes);
+        if (request != null) {
+            return request;
+        }
         StoreMessageEnvelope in = StoreMessageEnvelope.decode(bytes);
         Request known = read(in);
         String unknown = schema.scan(in.kind, bytes).unknown();
