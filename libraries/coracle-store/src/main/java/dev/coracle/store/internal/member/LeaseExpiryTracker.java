@@ -73,12 +73,6 @@ final class LeaseExpiryTracker {
     private final Map<Rank, NavigableSet<Note>> byDue = new EnumMap<>(Rank.class);
 
     /**
-     * The last store revision whose key changes have been scanned for new lock keys. Used only on the state machine's
-     * thread.
-     */
-    private long seenRevision;
-
-    /**
      * The total time spent in grace periods, as observed by this member. A grace period is the time after an election
      * during which the new leader does not expire leases.
      */
@@ -103,15 +97,14 @@ final class LeaseExpiryTracker {
      * Updates the timers of the given leases after a command has changed them. If the command added a key to a lock's
      * queue, that key's lease is given priority for expiry.
      */
-    void note(StoreState state, List<Long> ids) {
-        ids.forEach(id -> note(id, state.leases().get(id)));
-        if (state.revision() != seenRevision) {
-            seenRevision = state.revision();
-            for (Event event : state.history().eventsAt(seenRevision)) {
-                KeyValue entry = event.entry();
-                if (entry.lease() != 0 && LockAndMapKeyNaming.isQueueKey(entry.key(), entry.lease())) {
-                    prefer(entry.lease());
-                }
+    void note(StoreState state, List<Long> ids, List<Event> events) {
+        for (int i = 0; i < ids.size(); i++) {
+            note(ids.get(i), state.leases().get(ids.get(i)));
+        }
+        for (int i = 0; i < events.size(); i++) {
+            KeyValue entry = events.get(i).entry();
+            if (entry.lease() != 0 && LockAndMapKeyNaming.isQueueKey(entry.key(), entry.lease())) {
+                prefer(entry.lease());
             }
         }
     }

@@ -180,7 +180,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
         StoreState before = state;
         StoreCommandApplier transition = new StoreCommandApplier(before, applicable(request, entry), entry);
         StoreState after = transition.state();
-        leases.note(after, transition.timedLeases());
+        leases.note(after, transition.timedLeases(), transition.events());
         if (after.clusterId() == before.clusterId()) {
             feed.advance(after, transition.events());
         } else {

@@ -45,8 +45,8 @@ final class WriteHeapCostEstimator {
 
     private static long of(List<Op> branch) {
         long sum = 0;
-        for (Op op : branch) {
-            sum += of(op);
+        for (int i = 0; i < branch.size(); i++) {
+            sum += of(branch.get(i));
         }
         return sum;
     }

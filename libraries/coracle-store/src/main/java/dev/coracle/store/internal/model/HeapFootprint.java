@@ -49,10 +49,12 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final int USUAL_ITEMS = 24;
 
     private static final HeapFootprint KEY_VALUE = objects(56, 64);
-    private static final HeapFootprint BYTE_STRING = objects(24, 24);
+    private static final int BYTE_STRING_BYTES = 24;
 
     /** The size of a current entry, excluding its key and value. */
     private static final HeapFootprint ENTRY = PLACE.plus(KEY_VALUE);
+
+    private static final HeapFootprint LEASED_ENTRY = ENTRY.plus(LEASE_NODE);
 
     /** The size of an event, including the references to it from its revision and a {@link WatchEventIndex}. */
     private static final HeapFootprint EVENT = objects(36, 56);
@@ -61,7 +63,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * The fixed heap usage of one revision in the history. It excludes the list of events and the {@link Keyspace},
      * because most revisions store neither.
      */
-    private static final HeapFootprint REVISION = objects(72, 96);
+    private static final HeapFootprint REVISION = objects(56, 72);
 
     private static HeapFootprint objects(long narrow, long wide) {
         return new HeapFootprint(narrow, wide, 0);
@@ -105,7 +107,9 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * is attached to a lease, it also includes the key's node in the lease's set of keys.
      */
     public static HeapFootprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
-        return (leased ? ENTRY.plus(LEASE_NODE) : ENTRY).plusBytes(keyBytes).plusBytes(valueBytes);
+        HeapFootprint fixed = leased ? LEASED_ENTRY : ENTRY;
+        long bytes = sizeOf(keyBytes) + sizeOf(valueBytes);
+        return new HeapFootprint(fixed.narrow + bytes, fixed.wide + bytes, paddingOf(keyBytes) + paddingOf(valueBytes));
     }
 
     /**
@@ -116,15 +120,30 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * @param keysBefore the number of keys before the revision
      */
     static HeapFootprint ofRevision(List<Event> events, int keysBefore) {
-        HeapFootprint sum = REVISION.plus(ofPaths(events, keysBefore));
-        for (Event event : events) {
-            sum = sum.plus(ofEvent(event));
+        long entries = 0;
+        long bytes = 0;
+        long padding = 0;
+        long comeOrGo = 0;
+        for (int i = 0; i < events.size(); i++) {
+            Event event = events.get(i);
             KeyValue previous = event.previous();
-            if (previous != null) {
-                sum = sum.plus(KEY_VALUE).plusBytes(previous.value().size());
+            if (event.isDeletion()) {
+                entries++;
+                bytes += sizeOf(event.entry().key().size());
+                padding += paddingOf(event.entry().key().size());
             }
+            if (previous != null) {
+                entries++;
+                bytes += sizeOf(previous.value().size());
+                padding += paddingOf(previous.value().size());
+            }
+            comeOrGo += event.isDeletion() || previous == null ? 1 : 0;
         }
-        return sum;
+        return ofPaths(events.size(), comeOrGo, keysBefore)
+                .plus(REVISION)
+                .plus(EVENT.times(events.size()))
+                .plus(KEY_VALUE.times(entries))
+                .plus(new HeapFootprint(bytes, bytes, padding));
     }
 
     /**
@@ -132,39 +151,43 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * only for a deletion. For any other event, they are shared with the entry that is still in the store.
      */
     static HeapFootprint ofEvent(Event event) {
+        int length = event.entry().key().size();
         return event.isDeletion()
-                ? EVENT.plus(KEY_VALUE).plusBytes(event.entry().key().size())
+                ? EVENT.plus(KEY_VALUE).plus(new HeapFootprint(sizeOf(length), sizeOf(length), paddingOf(length)))
                 : EVENT;
     }
 
-    /** Adds the size of a {@code ByteString} of the given length. */
-    private HeapFootprint plusBytes(int length) {
-        long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
-        // Estimate the space that the array wastes with a region-based garbage collector. A small array cannot span two
-        // regions, and a large array occupies whole regions.
+    /** Returns the size of a {@code ByteString} of the given length. */
+    private static long sizeOf(int length) {
+        return BYTE_STRING_BYTES + ((ARRAY_HEADER_BYTES + length + 7L) & -8);
+    }
+
+    /**
+     * Estimates the space that the array of a {@code ByteString} wastes with a region-based garbage collector. A small
+     * array cannot span two regions, and a large array occupies whole regions.
+     */
+    private static long paddingOf(int length) {
+        long array = sizeOf(length) - BYTE_STRING_BYTES;
         long padded = array > REGION_BYTES
                 ? (array + REGION_BYTES - 1) & -REGION_BYTES
                 : REGION_BYTES / (REGION_BYTES / (int) array);
-        return new HeapFootprint(
-                narrow + BYTE_STRING.narrow + array, wide + BYTE_STRING.wide + array, padding + padded - array);
+        return padded - array;
     }
 
     /**
      * Returns the heap usage of the nodes that the immutable key tree copies when the events are applied. The history
      * keeps a version of the tree only every few events. Of the copies that those events make of one node, only the
      * last stays on the heap, so its size is divided among them.
+     *
+     * @param comeOrGo the number of events that add or remove a key
      */
-    private static HeapFootprint ofPaths(List<Event> events, int keys) {
-        long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);
+    private static HeapFootprint ofPaths(int events, long comeOrGo, int keys) {
+        long sharing = Math.max(events, RevisionHistory.EVENTS_PER_DERIVED_TREE);
         long nodes = 1;
         for (int level = keys / USUAL_ITEMS; level > 0; level /= USUAL_ITEMS) {
             nodes += Math.min(level + 1, sharing);
         }
-        long comeOrGo = 0;
-        for (Event event : events) {
-            comeOrGo += event.isDeletion() || event.previous() == null ? 1 : 0;
-        }
-        HeapFootprint all = NODE.times(nodes * events.size()).plus(NODE_KEYS.times(nodes * comeOrGo));
+        HeapFootprint all = NODE.times(nodes * events).plus(NODE_KEYS.times(nodes * comeOrGo));
         return objects(all.narrow / sharing, all.wide / sharing);
     }
 }

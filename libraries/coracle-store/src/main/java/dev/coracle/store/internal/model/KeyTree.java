@@ -10,12 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable B+ tree of entries, ordered by the unsigned bytes of their keys. Each node is itself a tree. An update
- * copies the path to its leaf, and one that only changes a value shares all key arrays.
+ * copies the nodes on the way to its leaf. The exception is {@link #overwrite}, which only {@link KeyTreeVersion} uses.
  */
 final class KeyTree {
     static final KeyTree EMPTY = new KeyTree(new byte[0][], new Object[0], true, 0);
 
-    private static final int MAX_ITEMS = 32;
+    private static final int PLACE_BITS = 5;
+    private static final int MAX_ITEMS = 1 << PLACE_BITS;
     private static final int MIN_ITEMS = 8;
 
     /** The lowest key of each of this node's entries or children, in ascending order. */
@@ -53,12 +54,53 @@ final class KeyTree {
 
     @Nullable
     KeyValue get(byte[] key) {
+        return at(pathOf(key));
+    }
+
+    /**
+     * Returns the path to a key's entry, or a negative number if it is absent. A path has the place in each node, with
+     * that in the root in its lowest bits. It stays valid until a key is added or removed.
+     */
+    long pathOf(byte[] key) {
+        long path = 0;
+        int shift = 0;
         KeyTree node = this;
-        while (!node.leaf) {
-            node = node.child(node.placeOfChild(key));
+        for (; !node.leaf; shift += PLACE_BITS) {
+            int place = node.placeOfChild(key);
+            path |= (long) place << shift;
+            node = node.child(place);
         }
-        int place = node.search(key);
-        return place < 0 ? null : (KeyValue) node.items[place];
+        return path | (long) node.search(key) << shift;
+    }
+
+    @Nullable
+    KeyValue at(long path) {
+        if (path < 0) {
+            return null;
+        }
+        KeyTree node = this;
+        long rest = path;
+        for (; !node.leaf; rest >>>= PLACE_BITS) {
+            node = node.child((int) (rest % MAX_ITEMS));
+        }
+        return (KeyValue) node.items[(int) rest];
+    }
+
+    /**
+     * Returns a tree in which an entry replaces the one at {@code path}, which has the same key. Nodes that this tree
+     * shares with {@code base} are copied, and all others are changed in place. Nothing changes if this method throws.
+     *
+     * @param base this tree, or the tree that it was derived from by calls of this method
+     */
+    @SuppressWarnings("ReferenceEquality")
+    KeyTree overwrite(KeyTree base, long path, KeyValue entry) {
+        KeyTree own = this == base ? new KeyTree(keys, hints, Arrays.copyOf(items, items.length), leaf, size) : this;
+        int place = (int) (path % MAX_ITEMS);
+        Object item = leaf ? entry : child(place).overwrite(base.child(place), path >>> PLACE_BITS, entry);
+        if (own.items[place] != item) {
+            own.items[place] = item;
+        }
+        return own;
     }
 
     /** Returns the number of entries whose keys are lower than the given key. */

@@ -13,18 +13,22 @@ public final class Keyspace {
     public static final Keyspace EMPTY = new Keyspace(KeyTree.EMPTY);
 
     /** The entries, sorted by {@link Span#ORDER}. */
-    private final KeyTree tree;
+    private final KeyTreeVersion version;
 
     private Keyspace(KeyTree tree) {
-        this.tree = tree;
+        this(new KeyTreeVersion(tree));
+    }
+
+    private Keyspace(KeyTreeVersion version) {
+        this.version = version;
     }
 
     public int size() {
-        return tree.size();
+        return version.size();
     }
 
     public @Nullable KeyValue get(ByteString key) {
-        return tree.get(KeyBackingArrayAccessor.of(key));
+        return version.get(KeyBackingArrayAccessor.of(key));
     }
 
     /** Returns the entries of a key range in ascending key order. Finding and counting them takes logarithmic time. */
@@ -38,14 +42,27 @@ public final class Keyspace {
             KeyValue found = span.isSingle() ? get(span.key()) : null;
             return found == null ? List.of() : List.of(found);
         }
+        KeyTree tree = version.tree();
         int end = span.isUnbounded() ? tree.size() : tree.rank(KeyBackingArrayAccessor.of(span.end()));
         return tree.between(tree.rank(KeyBackingArrayAccessor.of(span.key())), end, descending);
     }
 
-    /** Returns the keyspace that results from applying an event. */
+    /** Returns the keyspace that results from applying an event. Its previous entry, if any, must be this keyspace's. */
     public Keyspace after(Event event) {
         KeyValue entry = event.entry();
-        return new Keyspace(tree.with(KeyBackingArrayAccessor.of(entry.key()), event.isDeletion() ? null : entry));
+        if (event.previous() != null && !event.isDeletion()) {
+            return new Keyspace(version.overwrite(event.previous(), entry));
+        }
+        byte[] key = KeyBackingArrayAccessor.of(entry.key());
+        return new Keyspace(version.tree().with(key, event.isDeletion() ? null : entry));
+    }
+
+    /**
+     * Ensures that this keyspace retains no entries but its own. Otherwise, it may retain those of the overwrites that
+     * directly precede and follow it.
+     */
+    void releaseOtherVersions() {
+        var unused = version.tree();
     }
 
     /** Returns the keyspace that results from applying those events that are in the key range. */
@@ -62,7 +79,7 @@ public final class Keyspace {
      * are ignored. Each event must still include the entry that it replaced.
      */
     Keyspace before(List<Event> events, Span span) {
-        KeyTree earlier = tree;
+        KeyTree earlier = version.tree();
         for (int i = events.size() - 1; i >= 0; i--) {
             ByteString key = events.get(i).entry().key();
             KeyValue previous = events.get(i).previous();

@@ -103,8 +103,11 @@ public final class StoreCommandApplier {
         if (earlier.isEmpty()) {
             return next;
         }
-        earlier.addAll(next);
-        return earlier;
+        List<T> all = earlier;
+        for (T element : next) {
+            all = StoreStateBuilder.plus(all, element);
+        }
+        return all;
     }
 
     private StoreResponse commit(StoreStateBuilder draft, LeaseState lease) {

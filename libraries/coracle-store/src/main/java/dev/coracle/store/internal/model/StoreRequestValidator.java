@@ -116,9 +116,17 @@ public final class StoreRequestValidator {
                             + " of the lists around it exceed " + MAX_OPERATIONS
                             + "; split the transaction, or nest less");
         }
-        txn.conditions().forEach(condition -> checkKey(condition.span().key()));
-        txn.success().forEach(op -> checkOperation(op, room - longest));
-        txn.failure().forEach(op -> checkOperation(op, room - longest));
+        for (int i = 0; i < txn.conditions().size(); i++) {
+            checkKey(txn.conditions().get(i).span().key());
+        }
+        checkOperations(txn.success(), room - longest);
+        checkOperations(txn.failure(), room - longest);
+    }
+
+    private static void checkOperations(List<Op> branch, int room) {
+        for (int i = 0; i < branch.size(); i++) {
+            checkOperation(branch.get(i), room);
+        }
     }
 
     private static void checkOperation(Op op, int room) {

@@ -1,7 +1,6 @@
 package dev.coracle.store.internal.model;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.Compare;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
@@ -22,8 +21,8 @@ final class StoreStateBuilder {
     private final StoreState before;
     private final long index;
     private final ReadAndConditionExecutor reader;
-    private final List<Event> events = new ArrayList<>(1);
-    private final List<Long> timedLeases = new ArrayList<>(0);
+    private List<Event> events = List.of();
+    private List<Long> timedLeases = List.of();
     private Keyspace keys;
     private TreePMap<Long, LeaseState> leases;
     private long liveBytes;
@@ -82,19 +81,29 @@ final class StoreStateBuilder {
         return before.revision() + (events.isEmpty() ? 0 : 1);
     }
 
+    /** Appends an element. The list becomes mutable only with its second element, which few requests need. */
+    static <T> List<T> plus(List<T> list, T element) {
+        if (list.isEmpty()) {
+            return List.of(element);
+        }
+        List<T> longer = list.size() == 1 ? new ArrayList<>(list) : list;
+        longer.add(element);
+        return longer;
+    }
+
     // ---- keys
 
     Result.Txn run(Op.Txn txn) {
         boolean succeeded = true;
-        for (Compare condition : txn.conditions()) {
-            succeeded = succeeded && reader.holds(before.keys(), condition);
+        for (int i = 0; succeeded && i < txn.conditions().size(); i++) {
+            succeeded = reader.holds(before.keys(), txn.conditions().get(i));
         }
         List<Op> branch = succeeded ? txn.success() : txn.failure();
-        Result[] results = new Result[branch.size()];
-        for (int i = 0; i < results.length; i++) {
-            results[i] = run(branch.get(i));
+        List<Result> results = List.of();
+        for (int i = 0; i < branch.size(); i++) {
+            results = plus(results, run(branch.get(i)));
         }
-        return new Result.Txn(revision(), succeeded, List.of(results));
+        return new Result.Txn(revision(), succeeded, results);
     }
 
     private Result run(Op op) {
@@ -185,12 +194,17 @@ final class StoreStateBuilder {
     private void record(Event event) {
         KeyValue entry = event.entry();
         KeyValue old = event.previous();
-        events.add(event);
+        events = plus(events, event);
         keys = keys.after(event);
-        liveBytes += (event.isDeletion() ? 0 : StoreState.bytesOf(entry)) - StoreState.bytesOf(old);
-        live = live.plus(HeapFootprint.ofEntry(event.isDeletion() ? null : entry))
-                .minus(HeapFootprint.ofEntry(old));
         long oldLease = old == null ? 0 : old.lease();
+        if (old == null
+                || event.isDeletion()
+                || oldLease != entry.lease()
+                || old.value().size() != entry.value().size()) {
+            KeyValue current = event.isDeletion() ? null : entry;
+            liveBytes += StoreState.bytesOf(current) - StoreState.bytesOf(old);
+            live = live.plus(HeapFootprint.ofEntry(current)).minus(HeapFootprint.ofEntry(old));
+        }
         if (oldLease != entry.lease()) {
             detach(entry.key(), oldLease);
             attach(entry.key(), entry.lease());
@@ -249,7 +263,7 @@ final class StoreStateBuilder {
     LeaseState stamp(LeaseState lease, long leftMillis) {
         LeaseState stamped = lease.withTime(leftMillis, index);
         leases = leases.plus(lease.id(), stamped);
-        timedLeases.add(lease.id());
+        timedLeases = plus(timedLeases, lease.id());
         return stamped;
     }
 
@@ -265,6 +279,6 @@ final class StoreStateBuilder {
         leases = leases.minus(id);
         liveBytes -= StoreState.RECORD_OVERHEAD_BYTES;
         live = live.minus(HeapFootprint.LEASE);
-        timedLeases.add(id);
+        timedLeases = plus(timedLeases, id);
     }
 }
