@@ -15,9 +15,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "coracle",
         header = {
-            "Coracle is Raft for Java, with the log, the network and the operator's tools",
-            "included. Three instances of your application share durable state without a",
-            "database, and keep working when one of them fails.",
+            "Coracle is a Raft library for Java, with the log, the network and the",
+            "operator's tools included. It replicates your state, on the heap or in RocksDB,",
+            "and keeps serving when a machine fails.",
             "",
         },
         description = {

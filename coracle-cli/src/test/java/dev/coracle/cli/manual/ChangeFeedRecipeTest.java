@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles the manual's change feed, and runs it on members and on a host. */
 @Tag("slow")
 class ChangeFeedRecipeTest {
-    private static final String PAGE = "docs/guide/disk-state.md";
+    private static final String PAGE = "docs/guide/change-feed.md";
 
     private static final String SCENARIO = """
 

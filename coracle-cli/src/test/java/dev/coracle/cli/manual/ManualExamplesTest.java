@@ -20,8 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The Java blocks of the manual compile, by the rules of {@link Examples}. {@code -Dpage=locks} selects one page. */
@@ -69,10 +67,19 @@ class ManualExamplesTest {
                                         page.blocks("text").get(0).code().split("\n"))));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"entities-testing.md", "entities-recipes.md"})
-    void theUnitTestsOfEntitiesPass(String name) throws Exception {
-        Page page = Page.read("docs/guide/" + name);
+    @Test
+    void theUnitTestsOfEntitiesPass() throws Exception {
+        runUnitTests(Page.read("docs/guide/entities-testing.md"));
+    }
+
+    @Test
+    void theRecipesOfEntitiesWork() throws Exception {
+        Page recipes = Page.read("docs/guide/entities-recipes.md");
+        Page tests = Page.read("coracle-cli/src/test/resources/manual/entities-recipes-tests.txt");
+        runUnitTests(new Page(recipes.name(), recipes.text() + tests.text()));
+    }
+
+    private void runUnitTests(Page page) throws Exception {
         List<String> classes = Page.matches(Pattern.compile("(?m)^class (\\w+Test) \\{$"), page.text());
         assertThat(classes).isNotEmpty();
         Examples.compile(List.of(page), folder);

@@ -19,16 +19,17 @@ class ReadmeTest {
     private static final String DEPENDENCY =
             "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
 
-    private static final String BANK = """
+    private static final String CLAIMS = """
 
         ```java
-        public final class Bank {
+        public final class Claims {
             public static void main(String[] arguments) throws Exception {
-                try (RaftHost host = Account.TYPE.addTo(RaftHost.builder(), 4)
-                        .raftAddress("127.0.0.1:0").dataDirectory(Path.of("bank")).start()) {
-                    var controller = new AccountController(Entities.of(host, Account.TYPE));
-                    long balance = controller.book("alice", 42, "key").get();
-                    System.out.println(balance + " and " + controller.book("alice", 42, "key").get());
+                for (String owner : List.of("ann", "bob")) {
+                    try (var raft = Raft.builder(new Names(), Codec.records(Names.Claim.class), Codec.utf8())
+                            .raftAddress("127.0.0.1:0").dataDirectory(Path.of("names")).start()) {
+                        var claim = new Names.Claim("boat", owner);
+                        System.out.println(owner + " sees " + raft.propose(claim, Duration.ofMinutes(1)).get());
+                    }
                 }
             }
         }
@@ -62,10 +63,10 @@ class ReadmeTest {
 
     @Test
     @Tag("slow")
-    void theControllerBooksARetryOnce(@TempDir Path folder) throws Exception {
-        try (Program program = new Program(new Page(readme.name(), readme.text() + BANK), "Bank", folder)) {
+    void aClaimInRocksDbSurvivesARestart(@TempDir Path folder) throws Exception {
+        try (Program program = new Program(new Page(readme.name(), readme.text() + CLAIMS), "Claims", folder)) {
             Program.Run run = program.start("");
-            program.await(List.of(run), "42 and 42", lines -> lines.contains("42 and 42"));
+            program.await(List.of(run), "bob sees ann", lines -> lines.contains("bob sees ann"));
             assertThat(run.process().waitFor()).isZero();
         }
     }
