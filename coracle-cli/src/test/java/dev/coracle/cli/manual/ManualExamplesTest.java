@@ -97,12 +97,12 @@ class ManualExamplesTest {
     }
 
     @Test
-    void theInstallPageNamesTheRocksDbVersionOfTheBuild() throws IOException {
+    void theReferenceNamesTheRocksDbVersionOfTheBuild() throws IOException {
         String pom = Files.readString(Page.ROOT.resolve("libraries/coracle-rocksdb/pom.xml"));
         String version =
                 Page.matches(Pattern.compile("<rocksdb.version>(.*?)<"), pom).get(0);
 
-        assertThat(Page.read("docs/guide/install.md").text()).contains("<version>" + version + "</version>");
+        assertThat(Page.read("docs/reference/dependencies.md").text()).contains("<version>" + version + "</version>");
     }
 
     private Page withOwnPortAndDirectory(Page page) {
