@@ -304,13 +304,13 @@ class ReferenceTest {
             pending requests of one process | store.internal.client.PendingRequestQuota                  | MAX_REQUESTS
             range reads                     | store.internal.member.QueryWorker                   | MAX_QUEUED
             listeners of one process        | store.internal.client.WatchListenerExecutor       | MAX_THREADS
-            nesting depth of records        | internal.records.BinaryValueWriter                 | MAX_DEPTH
-            commands of one                 | internal.state.ClientSessionTable                      | WINDOW
-            sessions                        | internal.state.ClientSessionTable                      | MAX_SESSIONS
-            results that all sessions keep  | internal.state.ClientSessionTable                      | MAX_BYTES
-            one result that a session keeps | internal.state.ClientSessionTable                      | MAX_RESULT_BYTES
+            nesting depth of records        | internal.foundation.records.BinaryValueWriter                 | MAX_DEPTH
+            commands of one                 | internal.state.machine.ClientSessionTable                      | WINDOW
+            sessions                        | internal.state.machine.ClientSessionTable                      | MAX_SESSIONS
+            results that all sessions keep  | internal.state.machine.ClientSessionTable                      | MAX_BYTES
+            one result that a session keeps | internal.state.machine.ClientSessionTable                      | MAX_RESULT_BYTES
             open requests of clients        | transport.tcp.internal.local.TcpSettings   | DEFAULT_MAX_CALLS
-            spare threads                   | internal.world.CallbackThreadPool                  | MAX_SPARE_THREADS
+            spare threads                   | internal.foundation.world.CallbackThreadPool                  | MAX_SPARE_THREADS
             an entity key                   | entities.internal.format.EntityStringValidator               | MAX_KEY_BYTES
             what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES
             a call or a query               | entities.internal.format.Batch               | MAX_BYTES
@@ -318,7 +318,7 @@ class ReferenceTest {
             a message with its compensating | entities.internal.format.Letter              | MAX_BYTES
             entries of a page               | entities.Page                                | MAX_LIMIT
             the message of a refusal        | entities.internal.format.EntityStringValidator               | MAX_REASON_CHARS
-            backups that one member sends   | internal.backup.BackupSender                 | MAX_SESSIONS
+            backups that one member sends   | internal.management.backup.BackupSender                 | MAX_SESSIONS
             """)
     void aLimitIsThatOfTheCode(String what, String type, String name) throws Exception {
         assertThat(limit(what)).isEqualTo(((Number) constant(Class.forName("dev.coracle." + type), name)).longValue());
