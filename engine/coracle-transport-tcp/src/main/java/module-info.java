@@ -22,6 +22,7 @@ module dev.coracle.transport.tcp {
     exports dev.coracle.transport.tcp.internal.endpoint to
             dev.coracle;
     exports dev.coracle.transport.tcp.internal.local to
+            dev.coracle,
             dev.coracle.transport.grpc;
     exports dev.coracle.transport.tcp.internal.optional to
             dev.coracle,

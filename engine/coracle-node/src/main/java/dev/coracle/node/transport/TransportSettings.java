@@ -1,6 +1,5 @@
 package dev.coracle.node.transport;
 
-import static dev.coracle.node.transport.TransportSettingsValidator.positive;
 import static dev.coracle.node.transport.TransportSettingsValidator.present;
 import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
@@ -8,8 +7,8 @@ import dev.coracle.node.SnapshotStore;
 import java.time.Duration;
 
 /**
- * The settings that all transports have, with their defaults and checks. A transport's builder fills in one instance
- * and hands the transport a copy, which is not modified afterwards.
+ * The settings that all transports have, with their defaults and checks. A transport works with a copy, which is not
+ * modified.
  */
 public abstract class TransportSettings implements Cloneable {
     /** The default of {@link #maxFrameBytes}. */
@@ -21,8 +20,6 @@ public abstract class TransportSettings implements Cloneable {
     /** The default of {@link #maxIncomingSnapshots}. */
     public static final int DEFAULT_MAX_SNAPSHOTS = 4;
 
-    private static final int MIN_FRAME_BYTES = 4 << 10;
-
     /** This node's id. */
     public long id;
 
@@ -33,11 +30,11 @@ public abstract class TransportSettings implements Cloneable {
     public long clusterId;
 
     /** The address on which the transport listens. */
-    @SuppressWarnings("NullAway.Init") // Set by the transport's builder before use.
+    @SuppressWarnings("NullAway.Init") // Set before use.
     public HostPort listenAddress;
 
     /** The store from which outgoing snapshots are read, and to which incoming ones are written. */
-    @SuppressWarnings("NullAway.Init") // Set by the builder; check() throws if it is null.
+    @SuppressWarnings("NullAway.Init") // check() rejects null.
     public SnapshotStore snapshots;
 
     /** The maximum size of a frame, the unit in which messages are sent. */
@@ -64,50 +61,13 @@ public abstract class TransportSettings implements Cloneable {
     /** The maximum size of a snapshot that is sent inside a single message. */
     public int maxSnapshotMessageBytes = DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
 
-    /** Checks and sets {@link #maxFrameBytes}. */
-    public final void maxFrameBytes(int value) {
-        require(value >= MIN_FRAME_BYTES, "maxFrameBytes", value, "must be at least " + MIN_FRAME_BYTES);
-        maxFrameBytes = value;
-    }
-
-    /** Checks and sets {@link #maxQueueBytes}. */
-    public final void maxQueueBytes(long value) {
-        require(value > 0, "maxQueueBytes", value, "must be more than 0");
-        maxQueueBytes = value;
-    }
-
-    /** Checks and sets {@link #maxQueueMessages}. */
-    public final void maxQueueMessages(int value) {
-        maxQueueMessages = positive(value, "maxQueueMessages");
-    }
-
-    /** Checks and sets {@link #chunkBytes}. */
-    public final void chunkBytes(int value) {
-        chunkBytes = positive(value, "chunkBytes");
-    }
-
-    /** Checks and sets {@link #maxIncomingSnapshots}. */
-    public final void maxIncomingSnapshots(int value) {
-        maxIncomingSnapshots = positive(value, "maxIncomingSnapshots");
-    }
-
-    /** Checks and sets {@link #handshakeTimeout}. */
-    public final void handshakeTimeout(Duration value) {
-        handshakeTimeout = positive(value, "handshakeTimeout");
-    }
-
-    /** Checks and sets {@link #snapshotStallTimeout}. */
-    public final void snapshotStallTimeout(Duration value) {
-        snapshotStallTimeout = positive(value, "snapshotStallTimeout");
-    }
-
     /** Checks that the required settings are present, and that the settings are consistent with each other. */
     public void check() {
         present(snapshots, "snapshots");
         require(id != 0, "id", id, "must not be 0, which means no node");
     }
 
-    /** Returns a copy of these settings, so that later changes to the builder do not affect the transport. */
+    /** Returns a copy of these settings, so that later changes do not affect the transport. */
     public final TransportSettings copy() {
         try {
             return (TransportSettings) clone();

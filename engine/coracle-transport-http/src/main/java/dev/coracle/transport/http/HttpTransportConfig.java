@@ -1,6 +1,7 @@
 package dev.coracle.transport.http;
 
 import static dev.coracle.node.transport.TransportSettingsValidator.positive;
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.TransportSettings;
@@ -18,6 +19,8 @@ public final class HttpTransportConfig implements Cloneable {
 
     /** The default value of {@link Builder#maxSnapshotMessageBytes}, which is 256 MiB. */
     public static final int DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES = TransportSettings.DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
+
+    private static final int MIN_FRAME_BYTES = 4 << 10;
 
     final HttpSettings settings;
 
@@ -142,7 +145,8 @@ public final class HttpTransportConfig implements Cloneable {
          * entry; see {@link HttpTransport#maxEntryBytes}.
          */
         public Builder maxFrameBytes(int value) {
-            settings.maxFrameBytes(value);
+            require(value >= MIN_FRAME_BYTES, "maxFrameBytes", value, "must be at least " + MIN_FRAME_BYTES);
+            settings.maxFrameBytes = value;
             return this;
         }
 
@@ -161,13 +165,14 @@ public final class HttpTransportConfig implements Cloneable {
          * 32 MiB.
          */
         public Builder maxQueueBytes(long value) {
-            settings.maxQueueBytes(value);
+            require(value > 0, "maxQueueBytes", value, "must be more than 0");
+            settings.maxQueueBytes = value;
             return this;
         }
 
         /** Sets the maximum number of messages queued for one peer. Must be positive. The default is 65,536. */
         public Builder maxQueueMessages(int value) {
-            settings.maxQueueMessages(value);
+            settings.maxQueueMessages = positive(value, "maxQueueMessages");
             return this;
         }
 
@@ -185,13 +190,13 @@ public final class HttpTransportConfig implements Cloneable {
          * 256 KiB.
          */
         public Builder chunkBytes(int value) {
-            settings.chunkBytes(value);
+            settings.chunkBytes = positive(value, "chunkBytes");
             return this;
         }
 
         /** Sets the maximum number of concurrent incoming snapshot transfers. Must be positive. The default is 4. */
         public Builder maxIncomingSnapshots(int value) {
-            settings.maxIncomingSnapshots(value);
+            settings.maxIncomingSnapshots = positive(value, "maxIncomingSnapshots");
             return this;
         }
 
@@ -210,7 +215,7 @@ public final class HttpTransportConfig implements Cloneable {
          * seconds.
          */
         public Builder handshakeTimeout(Duration value) {
-            settings.handshakeTimeout(value);
+            settings.handshakeTimeout = positive(value, "handshakeTimeout");
             return this;
         }
 
@@ -225,7 +230,7 @@ public final class HttpTransportConfig implements Cloneable {
 
         /** Sets how long a snapshot transfer may make no progress before it is aborted. The default is 30 seconds. */
         public Builder snapshotStallTimeout(Duration value) {
-            settings.snapshotStallTimeout(value);
+            settings.snapshotStallTimeout = positive(value, "snapshotStallTimeout");
             return this;
         }
 

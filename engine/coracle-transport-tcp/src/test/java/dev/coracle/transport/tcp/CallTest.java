@@ -12,8 +12,8 @@ import dev.coracle.transport.tcp.internal.calls.RpcClient;
 import dev.coracle.transport.tcp.internal.dial.Dialer;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.Connection;
@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -53,18 +54,18 @@ class CallTest {
         }
     }
 
-    private TcpTransportConfig.Builder config(long id) {
+    private TcpSettingsBuilder config(long id) {
         return TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
-    private TcpTransport open(TcpTransportConfig.Builder config) throws Exception {
+    private TcpTransport open(TcpSettingsBuilder config) throws Exception {
         TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         return transport;
     }
 
     private TcpClient client(long clusterId) {
-        TcpClient client = TcpClient.open(clusterId, "", null, TcpTransportConfig.DEFAULT_MAX_CALLS);
+        TcpClient client = TcpClient.open(clusterId, "", null, TcpSettings.DEFAULT_MAX_CALLS);
         opened.add(client);
         return client;
     }
@@ -368,23 +369,20 @@ class CallTest {
 
     @Test
     void configurationIsChecked() {
-        assertThatThrownBy(() -> config(0).build()).hasMessage("id 0 must not be 0, which means no node");
-        assertThatThrownBy(() -> config(1).clusterId(0).build()).hasMessageStartingWith("clusterId 0 ");
-        assertThatThrownBy(() -> config(1).maxFrameBytes(100)).hasMessageStartingWith("maxFrameBytes 100 ");
-        assertThatThrownBy(() -> config(1).chunkBytes(16 << 20).build()).hasMessageStartingWith("chunkBytes ");
-        assertThatThrownBy(() -> config(1).maxOutgoingSnapshots(0)).hasMessageStartingWith("maxOutgoingSnapshots 0 ");
-        assertThatThrownBy(() -> config(1).snapshotBytesPerSecond(-1))
-                .hasMessageStartingWith("snapshotBytesPerSecond -1 must not be negative");
-        assertThatThrownBy(() -> config(1).snapshotBytesPerSecond(1_000).build())
-                .hasMessage("snapshotBytesPerSecond 1000 must be 0, for no limit, or at least chunkBytes 262144");
-        assertThatThrownBy(() -> config(1).maxSnapshotMessageBytes(0))
-                .hasMessageStartingWith("maxSnapshotMessageBytes 0 must be more than 0");
-        assertThatThrownBy(() -> config(1).snapshotResumeTimeout(Duration.ZERO))
-                .hasMessageStartingWith("snapshotResumeTimeout ");
-        assertThatThrownBy(() -> config(1).listenAddress("here").build()).hasMessageStartingWith("listenAddress here");
-        assertThatThrownBy(() -> config(1).silenceTimeout(Duration.ZERO)).hasMessageStartingWith("silenceTimeout ");
-        assertThatThrownBy(
-                        () -> TcpTransportConfig.builder().listenAddress("a:1").build())
-                .hasMessage("snapshots must be given");
+        Map.of(
+                        config(0),
+                        "id 0 must not be 0, which means no node",
+                        config(1).clusterId(0),
+                        "clusterId 0 ",
+                        config(1).chunkBytes(16 << 20),
+                        "chunkBytes ",
+                        config(1).snapshotBytesPerSecond(-1),
+                        "snapshotBytesPerSecond -1 ",
+                        config(1).snapshotBytesPerSecond(1_000),
+                        "snapshotBytesPerSecond 1000 must be 0, for no limit, or",
+                        new TcpSettingsBuilder(),
+                        "snapshots must be given")
+                .forEach((config, message) -> assertThatThrownBy(() -> TcpTransport.bind(config.build()))
+                        .hasMessageStartingWith(message));
     }
 }

@@ -11,9 +11,9 @@ import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import dev.coracle.transport.tcp.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import dev.coracle.transport.tcp.internal.wire.CallPart;
@@ -101,7 +101,7 @@ class FramedCallsTest {
     /** Returns a client that is connected to the node. */
     private TcpClient client(String address) throws Exception {
         TcpClient client =
-                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpSettings.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, address);
         return client;
@@ -386,7 +386,7 @@ class FramedCallsTest {
     @Test
     void requestsToANodeThatDoesNotGreetAreNotSent() throws Exception {
         TcpClient client =
-                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpSettings.DEFAULT_MAX_CALLS);
         opened.add(client);
         try (ServerSocket port = security.listen()) {
             String address = "127.0.0.1:" + port.getLocalPort();
@@ -410,7 +410,7 @@ class FramedCallsTest {
     @Test
     void aResponseThatIsStillArrivingIsASignOfLife() throws Exception {
         TcpClient client =
-                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpSettings.DEFAULT_MAX_CALLS);
         opened.add(client);
         try (ServerSocket port = security.listen()) {
             String address = "127.0.0.1:" + port.getLocalPort();
@@ -434,7 +434,7 @@ class FramedCallsTest {
         BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
         opened.add(line);
         TcpClient client =
-                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS);
+                TcpClient.open(TcpTransportTest.CLUSTER, "", security.channel(), TcpSettings.DEFAULT_MAX_CALLS);
         opened.add(client);
         connect(client, line.address());
 

@@ -16,7 +16,6 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import dev.coracle.transport.tcp.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.tcp.internal.local.LocalGroupRegistry;
@@ -73,7 +72,7 @@ class HostTransportTest {
         return group << 32 | host;
     }
 
-    private TcpTransportConfig.Builder config(long id) {
+    private TcpSettingsBuilder config(long id) {
         return security.config(id, "127.0.0.1:0", new MemorySnapshotStore()).host(true);
     }
 
@@ -85,7 +84,7 @@ class HostTransportTest {
         final RecordingInbound root = new RecordingInbound();
         final BlockingQueue<CallHandler.Responder> held = new LinkedBlockingQueue<>();
 
-        Host(long id, TcpTransportConfig.Builder config) throws IOException {
+        Host(long id, TcpSettingsBuilder config) throws IOException {
             this.id = id;
             transport = TcpTransport.bind(config.build());
             transport.start(root);
@@ -264,7 +263,7 @@ class HostTransportTest {
 
     @Test
     void floodedGroupsNeitherDisplaceNorDelayAHeartbeat() throws Exception {
-        TcpSettings config = config(1).maxQueueBytes(4 << 20).build().settings;
+        TcpSettings config = config(1).maxQueueBytes(4 << 20).build();
         LocalGroupRegistry groups = new LocalGroupRegistry(config);
         MultiGroupSendQueue queue = new MultiGroupSendQueue(config);
         for (long id = 1; id <= 5; id++) {

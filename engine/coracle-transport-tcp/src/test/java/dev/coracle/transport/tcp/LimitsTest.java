@@ -10,9 +10,9 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import dev.coracle.transport.tcp.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.wire.CallPart;
@@ -106,18 +106,18 @@ class LimitsTest {
         return closeable;
     }
 
-    private TcpTransportConfig.Builder config(long id) {
+    private TcpSettingsBuilder config(long id) {
         return security.config(id, "127.0.0.1:0", new MemorySnapshotStore()).callHandler(new Handler());
     }
 
-    private TcpTransport node(TcpTransportConfig.Builder config) throws IOException {
+    private TcpTransport node(TcpSettingsBuilder config) throws IOException {
         TcpTransport node = keep(TcpTransport.bind(config.build()));
         node.start(inbound);
         return node;
     }
 
     private TcpClient client() {
-        return keep(TcpClient.open(0, "", security.channel(), TcpTransportConfig.DEFAULT_MAX_CALLS));
+        return keep(TcpClient.open(0, "", security.channel(), TcpSettings.DEFAULT_MAX_CALLS));
     }
 
     private static TcpClient connected(TcpClient client, String address) throws Exception {
@@ -211,8 +211,8 @@ class LimitsTest {
     @ParameterizedTest
     @ValueSource(ints = {20_000, 3_000_000})
     void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size) throws Exception {
-        TcpTransportConfig config = config(2).build();
-        config.settings.requestBudget = new RequestMemoryLimiter(10_000);
+        TcpSettings config = config(2).build();
+        config.requestBudget = new RequestMemoryLimiter(10_000);
         TcpTransport node = keep(TcpTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();
@@ -231,9 +231,9 @@ class LimitsTest {
 
     @Test
     void aLargeRequestCountsFromItsFirstByteUntilItsConnectionCloses() throws Exception {
-        TcpTransportConfig config = config(2).build();
+        TcpSettings config = config(2).build();
         RequestMemoryLimiter budget = new RequestMemoryLimiter(10_000);
-        config.settings.requestBudget = budget;
+        config.requestBudget = budget;
         String address = keep(TcpTransport.bind(config)).boundAddress();
         Socket slow = framedSocket(address);
         slow.getOutputStream().write(new byte[] {0, 0, 16, 0, 0, 1});
@@ -250,8 +250,8 @@ class LimitsTest {
     @ValueSource(ints = {20_000, 3 << 20})
     void aHandlerRaisesTheByteLimit(int size) throws Exception {
         reservedBytes = size * 3L / 2;
-        TcpTransportConfig config = config(2).build();
-        config.settings.requestBudget = new RequestMemoryLimiter(10_000);
+        TcpSettings config = config(2).build();
+        config.requestBudget = new RequestMemoryLimiter(10_000);
         TcpTransport node = keep(TcpTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();

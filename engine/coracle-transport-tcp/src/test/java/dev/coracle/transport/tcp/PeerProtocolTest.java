@@ -19,7 +19,6 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.Connection;
@@ -79,11 +78,11 @@ class PeerProtocolTest {
         }
     }
 
-    private TcpTransportConfig.Builder config(long id) {
+    private TcpSettingsBuilder config(long id) {
         return TcpTransportTest.config(id, "127.0.0.1:0", snapshots);
     }
 
-    private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
+    private TcpTransport open(TcpSettingsBuilder config, RecordingInbound in) throws IOException {
         TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         transport.start(in);

@@ -3,7 +3,6 @@ package dev.coracle.transport.tcp;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.testsupport.Keytool;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -54,8 +53,8 @@ public enum Security {
         }
     }
 
-    public TcpTransportConfig.Builder config(long id, String address, SnapshotStore snapshots) {
-        TcpTransportConfig.Builder config = TcpTransportTest.config(id, address, snapshots);
+    public TcpSettingsBuilder config(long id, String address, SnapshotStore snapshots) {
+        TcpSettingsBuilder config = TcpTransportTest.config(id, address, snapshots);
         return this == PLAINTEXT ? config : config.tls(channel(), channel());
     }
 

@@ -7,7 +7,6 @@ import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.support.TransportLogging;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,8 +16,8 @@ import org.junit.jupiter.api.Test;
 public class TcpTransportTest extends TransportContract {
     public static final long CLUSTER = 77;
 
-    public static TcpTransportConfig.Builder config(long id, String address, SnapshotStore snapshots) {
-        return TcpTransportConfig.builder()
+    public static TcpSettingsBuilder config(long id, String address, SnapshotStore snapshots) {
+        return new TcpSettingsBuilder()
                 .id(id)
                 .clusterId(CLUSTER)
                 .incarnation(1000 + id)
@@ -28,7 +27,7 @@ public class TcpTransportTest extends TransportContract {
     }
 
     /** Waits longer than the contract does, so that no timeout stands in for what a test demands. */
-    public static TcpTransportConfig.Builder patient(long id, String address, SnapshotStore snapshots) {
+    public static TcpSettingsBuilder patient(long id, String address, SnapshotStore snapshots) {
         return config(id, address, snapshots)
                 .silenceTimeout(Duration.ofMinutes(2))
                 .snapshotStallTimeout(Duration.ofMinutes(2));

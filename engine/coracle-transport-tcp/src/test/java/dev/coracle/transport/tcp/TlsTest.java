@@ -16,7 +16,6 @@ import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Keytool;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.Connection;
@@ -182,7 +181,7 @@ class TlsTest {
 
     private TcpTransport open(long id, TlsCredentials channel, RecordingInbound inbound, TransportListener listener)
             throws Exception {
-        TcpTransportConfig.Builder config = TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
+        TcpSettingsBuilder config = TcpTransportTest.config(id, "127.0.0.1:0", new MemorySnapshotStore());
         TcpTransport transport = TcpTransport.bind((channel == null ? config : config.tls(channel(id), channel))
                 .admission(new ByCertificate())
                 .maxIncomingConnections(48)
@@ -302,11 +301,13 @@ class TlsTest {
     @Test
     void aMissingCredentialNeverMeansPlaintext() throws Exception {
         TlsCredentials whole = channel(1);
-        TcpTransportConfig.Builder config = TcpTransportConfig.builder();
+        TcpSettingsBuilder config = TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore());
         assertThatThrownBy(() -> new TlsCredentials(null, whole.trustManager())).hasMessage("keyManager");
         assertThatThrownBy(() -> new TlsCredentials(whole.keyManager(), null)).hasMessage("trustManager");
-        assertThatThrownBy(() -> config.tls(null, whole)).hasMessage("server");
-        assertThatThrownBy(() -> config.tls(whole, null)).hasMessage("channel");
+        assertThatThrownBy(() -> TcpTransport.bind(config.tls(null, whole).build()))
+                .hasMessage("serverCredentials must be given");
+        assertThatThrownBy(() -> TcpTransport.bind(config.tls(whole, null).build()))
+                .hasMessage("channelCredentials must be given");
     }
 
     @Test

@@ -8,7 +8,6 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class WithoutGrpcTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
 
-    private static TcpTransportConfig.Builder config() {
+    private static TcpSettingsBuilder config() {
         return TcpTransportTest.config(1, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
@@ -56,7 +55,8 @@ class WithoutGrpcTest {
 
     @Test
     void refusesRaftifysDialect() {
-        assertThatThrownBy(() -> config().dialect(Dialect.RAFT_RS).build())
+        assertThatThrownBy(() ->
+                        TcpTransport.bind(config().dialect(Dialect.RAFT_RS).build()))
                 .hasMessageContaining("coracle-transport-grpc");
     }
 }

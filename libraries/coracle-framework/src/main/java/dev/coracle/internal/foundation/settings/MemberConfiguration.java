@@ -18,7 +18,7 @@ import dev.coracle.internal.foundation.extension.DecidingStateMachine;
 import dev.coracle.internal.foundation.extension.SchemaRecordingStateMachine;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.tcp.TlsCredentials;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.optional.GrpcSupport;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -213,8 +213,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public int applicationVersion;
     public ToIntFunction<? super C> commandVersion = command -> 0;
     public @Nullable ToIntFunction<? super C> commandLevel;
-    public int maxSnapshotTransfers = TcpTransportConfig.DEFAULT_MAX_SNAPSHOTS;
-    public long snapshotBytesPerSecond = TcpTransportConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    public int maxSnapshotTransfers = TcpSettings.DEFAULT_MAX_SNAPSHOTS;
+    public long snapshotBytesPerSecond = TcpSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
     public int segmentBytes = 64_000_000;
     public int maxEntryBytes = 1 << 20;
 

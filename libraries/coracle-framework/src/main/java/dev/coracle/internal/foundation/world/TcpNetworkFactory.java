@@ -2,16 +2,16 @@ package dev.coracle.internal.foundation.world;
 
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.tcp.TlsCredentials;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.RaftifyService;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,7 @@ public final class TcpNetworkFactory implements World.Networks {
             // calls of each group. A flood of calls could exhaust an overall limit, and the client's pings would then
             // fail.
             case ApplicationKindCompatibility.HOST -> Integer.MAX_VALUE;
-            default -> TcpTransportConfig.DEFAULT_MAX_CALLS;
+            default -> TcpSettings.DEFAULT_MAX_CALLS;
         };
     }
 
@@ -53,37 +53,32 @@ public final class TcpNetworkFactory implements World.Networks {
     }
 
     private Network bind(World.Binding binding, boolean host) throws IOException {
-        TcpTransportConfig.Builder config = TcpTransportConfig.builder()
-                .host(host)
-                .id(binding.id())
-                .clusterId(binding.clusterId())
-                .incarnation(binding.incarnation())
-                .dialect(binding.dialect())
-                .listenAddress(binding.listenAddress())
-                .snapshots(binding.snapshots())
-                .maxIncomingSnapshots(binding.maxSnapshotTransfers())
-                .maxOutgoingSnapshots(binding.maxSnapshotTransfers())
-                .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
-                .random(binding.random())
-                .admission(binding.admission())
-                .maxCalls(host ? HOST_CALLS : maxCalls(binding.admission().clusterKind()))
-                .listener(binding.listener())
-                .callHandler(binding.callHandler());
+        TcpSettings settings = new TcpSettings();
+        settings.host = host;
+        settings.id = binding.id();
+        settings.clusterId = binding.clusterId();
+        settings.incarnation = binding.incarnation();
+        settings.dialect = binding.dialect();
+        settings.listenAddress = HostPort.parse(binding.listenAddress(), "listenAddress");
+        settings.snapshots = binding.snapshots();
+        settings.maxIncomingSnapshots = binding.maxSnapshotTransfers();
+        settings.maxOutgoingSnapshots = binding.maxSnapshotTransfers();
+        settings.snapshotBytesPerSecond = binding.snapshotBytesPerSecond();
+        settings.random = binding.random();
+        settings.admission = binding.admission();
+        settings.maxCalls = host ? HOST_CALLS : maxCalls(binding.admission().clusterKind());
+        settings.listener = binding.listener();
+        settings.callHandler = binding.callHandler();
+        settings.raftServiceHandler = binding.raftServiceHandler();
+        settings.serverCredentials = binding.serverCredentials();
+        settings.channelCredentials = binding.channelCredentials();
         // A send queue fills up if its peer stops reading. A host has more peers, so it gives each a smaller share.
-        config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / (host ? 16 : 8), MAX_QUEUE_BYTES));
+        settings.maxQueueBytes = Math.min(Runtime.getRuntime().maxMemory() / (host ? 16 : 8), MAX_QUEUE_BYTES);
         if (host) {
             // With few processors, use only one thread, because a second would add nothing but the cost of waking it.
-            config.ioThreads(Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1);
+            settings.ioThreads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
         }
-        if (binding.raftServiceHandler() != null) {
-            config.raftServiceHandler(binding.raftServiceHandler());
-        }
-        if (binding.serverCredentials() != null || binding.channelCredentials() != null) {
-            config.tls(
-                    Objects.requireNonNull(binding.serverCredentials()),
-                    Objects.requireNonNull(binding.channelCredentials()));
-        }
-        TcpTransport transport = TcpTransport.bind(config.build());
+        TcpTransport transport = TcpTransport.bind(settings);
         if (host) {
             // Let the transport complete the futures of calls on its own network thread. This does not block that
             // thread, because each group decodes the responses on its own worker thread.

@@ -39,7 +39,7 @@ import dev.coracle.node.Transport;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -665,7 +665,7 @@ class MembershipTest {
         Raft<String, Long, Journal> stranger = cluster.start("s", builder -> builder.clusterName("other"));
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
-                TcpClient client = TcpClient.open(first.clusterId(), "", null, TcpTransportConfig.DEFAULT_MAX_CALLS)) {
+                TcpClient client = TcpClient.open(first.clusterId(), "", null, TcpSettings.DEFAULT_MAX_CALLS)) {
             LeaderTask<JoinClusterResponse> task = new ReserveMemberIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());

@@ -26,6 +26,7 @@ import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.Transport;
 import dev.coracle.node.storage.MemorySnapshotStore;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -37,7 +38,7 @@ import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.internal.tools.WalContents;
 import dev.coracle.wal.internal.tools.WalLocation;
@@ -243,14 +244,14 @@ class RaftRsClusterTest {
         members.set(1, new Member(2, members.get(1).address(), Member.Role.LEADER));
         cluster.with(builder -> builder.dialect(Dialect.RAFT_RS).electionTicks(10_000));
         BlockingQueue<Message> got = new LinkedBlockingQueue<>();
-        try (TcpTransport third = TcpTransport.bind(TcpTransportConfig.builder()
-                .id(3)
-                .clusterId(1)
-                .dialect(Dialect.RAFT_RS)
-                .listenAddress(members.get(2).address())
-                .snapshots(new MemorySnapshotStore())
-                .random(bound -> 0)
-                .build())) {
+        TcpSettings settings = new TcpSettings();
+        settings.id = 3;
+        settings.clusterId = 1;
+        settings.dialect = Dialect.RAFT_RS;
+        settings.listenAddress = HostPort.parse(members.get(2).address(), "listenAddress");
+        settings.snapshots = new MemorySnapshotStore();
+        settings.random = bound -> 0;
+        try (TcpTransport third = TcpTransport.bind(settings)) {
             third.start(new Transport.Inbound() {
                 @Override
                 public boolean offer(long group, Message message) {

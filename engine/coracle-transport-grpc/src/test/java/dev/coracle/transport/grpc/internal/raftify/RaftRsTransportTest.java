@@ -8,6 +8,7 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.internal.unary.TestNodes;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,9 +19,9 @@ import org.junit.jupiter.api.Test;
 class RaftRsTransportTest extends TransportContract {
     @Override
     protected Transport open(long id, String address, SnapshotStore snapshots) throws IOException {
-        return TcpTransport.bind(TestNodes.patient(id, address, snapshots)
-                .dialect(Dialect.RAFT_RS)
-                .build());
+        TcpSettings settings = TestNodes.patient(id, address, snapshots);
+        settings.dialect = Dialect.RAFT_RS;
+        return TcpTransport.bind(settings);
     }
 
     @Override

@@ -40,7 +40,7 @@ import dev.coracle.transport.grpc.internal.unary.UnaryMethods;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.internal.calls.RequestDispatcher;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.tcp.internal.spi.RaftServiceHandler;
 import dev.coracle.transport.tcp.internal.wire.LazilySerializedPayload;
@@ -205,10 +205,10 @@ class RaftServiceTest {
     }
 
     private TcpTransport open(Dialect dialect, RaftServiceHandler handler) throws Exception {
-        TcpTransport transport = TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots)
-                .dialect(dialect)
-                .raftServiceHandler(handler)
-                .build());
+        TcpSettings settings = TestNodes.config(1, "127.0.0.1:0", snapshots);
+        settings.dialect = dialect;
+        settings.raftServiceHandler = handler;
+        TcpTransport transport = TcpTransport.bind(settings);
         opened.add(transport);
         transport.start(inbound);
         return transport;
@@ -308,7 +308,7 @@ class RaftServiceTest {
     @Test
     void aSnapshotMayBeLongerThanAFrame() throws Exception {
         TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new Empty()));
-        byte[] data = new byte[TcpTransportConfig.DEFAULT_MAX_FRAME_BYTES + 1];
+        byte[] data = new byte[TcpSettings.DEFAULT_MAX_FRAME_BYTES + 1];
         MemorySnapshotStore sending = new MemorySnapshotStore();
         sending.put(TransportContract.METADATA, data);
         send(transport, sending, 256 << 20, false);
@@ -381,11 +381,11 @@ class RaftServiceTest {
 
     private void send(String address, MemorySnapshotStore store, int maxBytes, Duration patience, boolean fails)
             throws Exception {
-        TcpTransport from = TcpTransport.bind(TestNodes.config(2, "127.0.0.1:0", store)
-                .dialect(Dialect.RAFT_RS)
-                .maxSnapshotMessageBytes(maxBytes)
-                .snapshotStallTimeout(patience)
-                .build());
+        TcpSettings settings = TestNodes.config(2, "127.0.0.1:0", store);
+        settings.dialect = Dialect.RAFT_RS;
+        settings.maxSnapshotMessageBytes = maxBytes;
+        settings.snapshotStallTimeout = patience;
+        TcpTransport from = TcpTransport.bind(settings);
         opened.add(from);
         RecordingInbound sender = new RecordingInbound();
         from.start(sender);
@@ -396,12 +396,12 @@ class RaftServiceTest {
 
     @Test
     void aSnapshotAboveTheLimitIsRefusedWithTheSettingsName() throws Exception {
-        TcpTransport transport = TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots)
-                .dialect(Dialect.RAFT_RS)
-                .maxFrameBytes(10_000)
-                .chunkBytes(1_000)
-                .maxSnapshotMessageBytes(100_000)
-                .build());
+        TcpSettings settings = TestNodes.config(1, "127.0.0.1:0", snapshots);
+        settings.dialect = Dialect.RAFT_RS;
+        settings.maxFrameBytes = 10_000;
+        settings.chunkBytes = 1_000;
+        settings.maxSnapshotMessageBytes = 100_000;
+        TcpTransport transport = TcpTransport.bind(settings);
         opened.add(transport);
         transport.start(inbound);
         assertRefused(
@@ -426,7 +426,7 @@ class RaftServiceTest {
     void requestsAreNoLongerThanAFrameWhateverSnapshotsAre() throws Exception {
         TcpTransport transport = open(Dialect.RAFT_RS, new Framework(new ProposeResponse("")));
         try (RawGrpcPeer peer = new RawGrpcPeer(transport.boundAddress(), RaftServiceMethods.unary("Propose"))) {
-            int most = TcpTransportConfig.DEFAULT_MAX_FRAME_BYTES;
+            int most = TcpSettings.DEFAULT_MAX_FRAME_BYTES;
             Status status = peer.send(new byte[most + 1]).finish().end();
             assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(status.getDescription())
@@ -490,8 +490,7 @@ class RaftServiceTest {
 
     @Test
     void withoutAHandlerRequestsAreUnknown() throws Exception {
-        TcpTransport transport =
-                TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots).build());
+        TcpTransport transport = TcpTransport.bind(TestNodes.config(1, "127.0.0.1:0", snapshots));
         opened.add(transport);
         assertThatThrownBy(() -> client(transport.boundAddress()).getPeers(LONG).get())
                 .cause()

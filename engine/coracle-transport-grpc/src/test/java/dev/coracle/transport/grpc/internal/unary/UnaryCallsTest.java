@@ -26,7 +26,8 @@ import dev.coracle.transport.tcp.internal.calls.RpcClient;
 import dev.coracle.transport.tcp.internal.dial.Dialer;
 import dev.coracle.transport.tcp.internal.endpoint.TcpClient;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
+import dev.coracle.transport.tcp.internal.port.ReplyMemoryLimiter;
 import dev.coracle.transport.tcp.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.RefusalCode;
@@ -51,6 +52,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
@@ -86,19 +88,21 @@ class UnaryCallsTest {
         return closeable;
     }
 
-    private TcpTransportConfig.Builder config(long id) {
-        return TestNodes.config(id, "127.0.0.1:0", new MemorySnapshotStore())
-                .callHandler((from, kind, request, responder) -> {
-                    switch (kind) {
-                        case WAIT -> waiting.add(responder);
-                        case QUERY -> responder.answerOrRepeat(LARGE, LONG);
-                        default -> responder.answer(request);
-                    }
-                });
+    private String open() throws IOException {
+        return open(settings -> {});
     }
 
-    private String open(TcpTransportConfig config) throws IOException {
-        TcpTransport node = keep(TcpTransport.bind(config));
+    private String open(Consumer<TcpSettings> change) throws IOException {
+        TcpSettings settings = TestNodes.config(1, "127.0.0.1:0", new MemorySnapshotStore());
+        settings.callHandler = (from, kind, request, responder) -> {
+            switch (kind) {
+                case WAIT -> waiting.add(responder);
+                case QUERY -> responder.answerOrRepeat(LARGE, LONG);
+                default -> responder.answer(request);
+            }
+        };
+        change.accept(settings);
+        TcpTransport node = keep(TcpTransport.bind(settings));
         node.start(new RecordingInbound());
         return node.boundAddress();
     }
@@ -130,7 +134,7 @@ class UnaryCallsTest {
     /** Without the trailer, a caller would stay with gRPC. */
     @Test
     void aResponseAnnouncesFrames() throws Exception {
-        RawGrpcPeer peer = keep(new RawGrpcPeer(open(config(1).build()), GrpcMethods.CALL));
+        RawGrpcPeer peer = keep(new RawGrpcPeer(open(), GrpcMethods.CALL));
         assertThat(peer.send(request()).finish().end().isOk()).isTrue();
         assertThat(peer.trailers.keys()).contains("coracle-frames");
         assertThat(peer.answers).containsExactly(DATA);
@@ -173,8 +177,7 @@ class UnaryCallsTest {
 
     @Test
     void refusesTheStreamOfAnOutdatedMember() throws Exception {
-        Status status = keep(new RawGrpcPeer(open(config(1).build()), GrpcMethods.MESSAGES))
-                .end();
+        Status status = keep(new RawGrpcPeer(open(), GrpcMethods.MESSAGES)).end();
         assertThat(status.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
         assertThat(status.getDescription()).contains("to release 10 first");
     }
@@ -182,22 +185,22 @@ class UnaryCallsTest {
     @Test
     void aNodeInRaftifysDialectRefusesANativeMember() throws Exception {
         BlockingQueue<RefusalCode> refusals = new LinkedBlockingQueue<>();
-        TcpTransport member = keep(TcpTransport.bind(config(2)
-                .listener(new TransportListener() {
-                    @Override
-                    public void refused(long peer, RefusalCode code, String text) {
-                        refusals.add(code);
-                    }
-                })
-                .build()));
-        member.setPeer(1, open(config(1).dialect(Dialect.RAFT_RS).build()));
+        TcpSettings own = TestNodes.config(2, "127.0.0.1:0", new MemorySnapshotStore());
+        own.listener = new TransportListener() {
+            @Override
+            public void refused(long peer, RefusalCode code, String text) {
+                refusals.add(code);
+            }
+        };
+        TcpTransport member = keep(TcpTransport.bind(own));
+        member.setPeer(1, open(settings -> settings.dialect = Dialect.RAFT_RS));
         assertThat(RecordingInbound.next(refusals)).isEqualTo(RefusalCode.DIALECT);
     }
 
     @Test
     void aBurstArrivesBeforeAnyCallIsAnswered() throws Exception {
         int count = 1_100;
-        String address = open(config(1).maxCalls(2 * count).build());
+        String address = open(settings -> settings.maxCalls = 2 * count);
         GrpcClient client = client();
         var calls = IntStream.range(0, count)
                 .mapToObj(i -> client.call(address, WAIT, DATA, LONG))
@@ -209,7 +212,7 @@ class UnaryCallsTest {
 
     @Test
     void callsShareTheLimitOnRequestsWithFrames() throws Exception {
-        String address = open(config(1).maxCalls(1).build());
+        String address = open(settings -> settings.maxCalls = 1);
         CompletableFuture<byte[]> framed =
                 keep(TcpClient.open(CLUSTER, "", null, 10)).call(address, WAIT, DATA, LONG);
         CallHandler.Responder first = RecordingInbound.next(waiting);
@@ -220,10 +223,8 @@ class UnaryCallsTest {
 
     @Test
     void requestsBeyondTheByteLimitAreRefused() throws Exception {
-        TcpTransportConfig config = config(1).build();
         RequestMemoryLimiter budget = new RequestMemoryLimiter(10_000);
-        config.settings.requestBudget = budget;
-        String address = open(config);
+        String address = open(settings -> settings.requestBudget = budget);
         GrpcClient client = client();
         var unused = client.call(address, WAIT, new byte[3_000_000], LONG);
         CallHandler.Responder first = RecordingInbound.next(waiting);
@@ -241,7 +242,7 @@ class UnaryCallsTest {
 
     @Test
     void queriesWaitForMemoryForTheirResponses() throws Exception {
-        String address = open(config(1).maxAnswerBytes(4 << 20).build());
+        String address = open(settings -> settings.replyBudget = new ReplyMemoryLimiter(4 << 20));
         GrpcClient client = client();
         List<CompletableFuture<Integer>> sizes = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
@@ -252,7 +253,7 @@ class UnaryCallsTest {
 
     @Test
     void blockedCallbacksDelayNeitherDeadlinesNorClosing() throws Exception {
-        String address = open(config(1).build());
+        String address = open();
         GrpcClient client = client();
         CompletableFuture<Boolean> testOver = new CompletableFuture<>();
         opened.add(() -> testOver.complete(true));
@@ -307,7 +308,7 @@ class UnaryCallsTest {
 
     @Test
     void aChannelThatAnErrorHasBrokenIsReplaced() throws Exception {
-        String address = open(config(1).build());
+        String address = open();
         NetworkThreads threads = NetworkThreads.ofClient();
         Dialer dialer = new Dialer(null, threads);
         GrpcChannels channels = new GrpcChannels(InsecureChannelCredentials.create(), threads, dialer, 1 << 20);
@@ -342,7 +343,7 @@ class UnaryCallsTest {
     void damagedRequestsEndOnlyTheirOwnCalls() throws Exception {
         record Call(GrpcMethods.Method method, List<byte[]> frames) {}
         Mutations mutations = new Mutations("gRPC calls", 20_261_127);
-        String address = open(config(1).build());
+        String address = open();
         for (Call call : List.of(
                 new Call(
                         GrpcMethods.CALL,

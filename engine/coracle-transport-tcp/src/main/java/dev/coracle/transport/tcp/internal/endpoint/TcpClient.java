@@ -5,6 +5,7 @@ import dev.coracle.transport.tcp.TlsCredentials;
 import dev.coracle.transport.tcp.internal.calls.RpcClient;
 import dev.coracle.transport.tcp.internal.calls.UnaryCaller;
 import dev.coracle.transport.tcp.internal.dial.Dialer;
+import dev.coracle.transport.tcp.internal.local.TcpSettings;
 import dev.coracle.transport.tcp.internal.optional.GrpcSupport;
 import dev.coracle.transport.tcp.internal.port.GroupRequestQuota;
 import dev.coracle.transport.tcp.internal.spi.RaftifyService;
@@ -69,7 +70,7 @@ public final class TcpClient implements AutoCloseable {
 
     private static TcpClient create(
             long clusterId, String clusterKind, @Nullable TlsCredentials credentials, int maxCalls) {
-        int maxFrameBytes = TcpTransportConfig.DEFAULT_MAX_FRAME_BYTES;
+        int maxFrameBytes = TcpSettings.DEFAULT_MAX_FRAME_BYTES;
         NetworkThreads threads = NetworkThreads.ofClient();
         RpcClient calls;
         try {

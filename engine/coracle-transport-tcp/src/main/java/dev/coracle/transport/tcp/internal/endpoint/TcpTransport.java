@@ -1,5 +1,7 @@
 package dev.coracle.transport.tcp.internal.endpoint;
 
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
+
 import dev.coracle.codec.Dialect;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
@@ -67,7 +69,7 @@ import org.slf4j.LoggerFactory;
  * <p>All queues are bounded. When the queue for a slow peer is full, messages are dropped and the peer is reported as
  * unreachable once. Reading from a fast peer pauses while the node cannot accept more.
  *
- * <p>On a {@linkplain TcpTransportConfig.Builder#host host}, which runs many Raft groups, this transport belongs to
+ * <p>On a {@linkplain TcpSettings#host host}, which runs many Raft groups, this transport belongs to
  * the group that manages the hosts (the root group). It also carries all {@linkplain #attach attached} groups over the
  * same connections. Messages are then sent only by {@link #flushAll}.
  */
@@ -163,11 +165,19 @@ public final class TcpTransport implements Transport {
     /**
      * Creates a transport, and binds it to the configured listen address.
      *
+     * @throws IllegalArgumentException if a setting is invalid
      * @throws IOException if the address cannot be bound
      * @throws IllegalStateException if the application's libraries are incompatible with each other
      */
-    public static TcpTransport bind(TcpTransportConfig config) throws IOException {
-        return ClassLoaderLeakGuard.open(() -> new TcpTransport(config.settings));
+    public static TcpTransport bind(TcpSettings settings) throws IOException {
+        TcpSettings checked = (TcpSettings) settings.copy();
+        checked.check();
+        require(
+                checked.dialect == Dialect.NATIVE || GrpcSupport.INSTALLED.isPresent(),
+                "dialect",
+                checked.dialect,
+                GrpcSupport.NEEDS_MODULE);
+        return ClassLoaderLeakGuard.open(() -> new TcpTransport(checked));
     }
 
     /**

@@ -24,10 +24,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/**
- * The settings of a transport. They are documented on the builder of {@code TcpTransportConfig}, and are not
- * modified after they have been built.
- */
+/** The settings of a {@code TcpTransport}, which copies and checks them when it is bound. */
 public final class TcpSettings extends TransportSettings {
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
     public static final int DEFAULT_MAX_CALLS = 10_000;
@@ -40,11 +37,16 @@ public final class TcpSettings extends TransportSettings {
     private static final long HOST_ID_MASK = 0xffff_ffffL;
     private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
 
+    /** Whether further Raft groups may attach to the transport. They share all its limits. */
     public boolean host;
+
+    /** The unique ID of this node's data directory. */
     public long incarnation;
+
     public Dialect dialect = Dialect.NATIVE;
 
-    @SuppressWarnings("NullAway.Init") // Never null once the settings are built, because check() rejects null.
+    /** The source of jitter for backoffs. */
+    @SuppressWarnings("NullAway.Init") // check() rejects null.
     public RandomSource random;
 
     // Both are null if the node does not use TLS.
@@ -56,25 +58,40 @@ public final class TcpSettings extends TransportSettings {
     public CallHandler callHandler =
             (from, kind, request, responder) -> responder.refuse("this node answers no requests");
 
+    /** The handler for raftify's gRPC service, which otherwise accepts only Raft messages. */
     public @Nullable RaftServiceHandler raftServiceHandler;
 
     public int maxFrameMessages = 65_536;
     public int maxOutgoingSnapshots = DEFAULT_MAX_SNAPSHOTS;
+
+    /** The bandwidth for sending snapshots, and separately for receiving them, or 0 for no limit. */
     public long snapshotBytesPerSecond = DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+
+    /** The limit of pending requests in each direction. Members and essential requests may exceed it by a quarter. */
     public int maxCalls = DEFAULT_MAX_CALLS;
+
+    /** Clients may use two thirds of these connections. The limit is lowered if file descriptors are short. */
     public int maxIncomingConnections =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
+
     public ReplyMemoryLimiter replyBudget = ReplyMemoryLimiter.PROCESS;
     public RequestMemoryLimiter requestBudget = RequestMemoryLimiter.PROCESS;
     public int ioThreads = 2;
 
+    /** How long a peer may be unresponsive. It must be the same on all nodes, because it also paces the keepalives. */
     public Duration silenceTimeout = Duration.ofSeconds(4);
+
+    /** How long the sender retries an interrupted snapshot transfer, and the receiver keeps the partial data. */
     public Duration snapshotResumeTimeout = Duration.ofMinutes(1);
 
     @Override
     public void check() {
         super.check();
         present(random, "random");
+        if (serverCredentials != null || channelCredentials != null) {
+            present(serverCredentials, "serverCredentials");
+            present(channelCredentials, "channelCredentials");
+        }
         require(clusterId != 0, "clusterId", clusterId, "must not be 0, which means unknown");
         require(
                 chunkBytes <= maxFrameBytes - Batch.OVERHEAD_BYTES,

@@ -1,7 +1,6 @@
 package dev.coracle.transport.tcp.internal.spi;
 
 import dev.coracle.transport.tcp.CallException;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import java.time.Duration;
 
 /** Handles the requests that other nodes and clients send to this node. */
@@ -14,7 +13,7 @@ public interface CallHandler {
     interface Responder {
         /**
          * Sends the response, whose bytes must not be modified afterward. If pending responses exceed
-         * {@link TcpTransportConfig.Builder#maxAnswerBytes}, the response is dropped and the caller gets an unknown
+         * their memory limit, the response is dropped and the caller gets an unknown
          * outcome.
          */
         void answer(byte[] response);
@@ -24,7 +23,7 @@ public interface CallHandler {
          * responses are waiting to be written. In that case the transport either passes the request to the handler
          * again later, or refuses the request as {@link CallException.Kind#OVERLOADED}.
          *
-         * <p>If the response is larger than {@link TcpTransportConfig.Builder#maxAnswerBytes}, the request is refused.
+         * <p>If the response is larger than the memory limit for responses, the request is refused.
          *
          * @param patience how much longer the caller will wait for the response
          */

@@ -15,9 +15,9 @@ import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.tcp.BreakableLine;
 import dev.coracle.transport.tcp.RawPeer;
 import dev.coracle.transport.tcp.Security;
+import dev.coracle.transport.tcp.TcpSettingsBuilder;
 import dev.coracle.transport.tcp.internal.dial.Dialer;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.spi.Connection;
 import dev.coracle.transport.tcp.internal.spi.Handshake;
 import dev.coracle.transport.tcp.internal.spi.Verdict;
@@ -73,11 +73,11 @@ public class FrameConnectionTest {
         }
     }
 
-    private TcpTransportConfig.Builder config(long id) {
+    private TcpSettingsBuilder config(long id) {
         return security.config(id, "127.0.0.1:0", new MemorySnapshotStore());
     }
 
-    private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
+    private TcpTransport open(TcpSettingsBuilder config, RecordingInbound in) throws IOException {
         TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         transport.start(in);

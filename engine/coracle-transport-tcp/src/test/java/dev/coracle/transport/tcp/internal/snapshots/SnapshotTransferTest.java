@@ -18,8 +18,8 @@ import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.tcp.BreakableLine;
 import dev.coracle.transport.tcp.RawPeer;
 import dev.coracle.transport.tcp.Security;
+import dev.coracle.transport.tcp.TcpSettingsBuilder;
 import dev.coracle.transport.tcp.internal.endpoint.TcpTransport;
-import dev.coracle.transport.tcp.internal.endpoint.TcpTransportConfig;
 import dev.coracle.transport.tcp.internal.frames.FrameConnection;
 import dev.coracle.transport.tcp.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.tcp.internal.spi.Handshake;
@@ -83,11 +83,11 @@ class SnapshotTransferTest {
         }
     }
 
-    private TcpTransportConfig.Builder config(long id, MemorySnapshotStore snapshots) {
+    private TcpSettingsBuilder config(long id, MemorySnapshotStore snapshots) {
         return security.config(id, "127.0.0.1:0", snapshots);
     }
 
-    private TcpTransport open(TcpTransportConfig.Builder config, RecordingInbound in) throws IOException {
+    private TcpTransport open(TcpSettingsBuilder config, RecordingInbound in) throws IOException {
         TcpTransport transport = TcpTransport.bind(config.build());
         opened.add(transport);
         transport.start(in);
