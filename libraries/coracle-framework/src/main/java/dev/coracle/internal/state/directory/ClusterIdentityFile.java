@@ -142,21 +142,7 @@ public record ClusterIdentityFile(
 
     /** Returns a copy whose minimum version is at least the given version. */
     public ClusterIdentityFile withFloor(CompatibilityVersion version) {
-        return new ClusterIdentityFile(
-                dialect,
-                clusterId,
-                clusterName,
-                id,
-                incarnation,
-                state,
-                address,
-                firstMembers,
-                peers,
-                confirmed,
-                past,
-                floor.max(version),
-                kind,
-                foundingLevel);
+        return with(floor.max(version), kind, foundingLevel);
     }
 
     /** Returns a copy that requires level 11 from the cluster's start if its founders' lowest level allows that. */
@@ -165,39 +151,11 @@ public record ClusterIdentityFile(
         if (dialect != Dialect.NATIVE || lowestLevel < version.level()) {
             return this;
         }
-        return new ClusterIdentityFile(
-                dialect,
-                clusterId,
-                clusterName,
-                id,
-                incarnation,
-                state,
-                address,
-                firstMembers,
-                peers,
-                confirmed,
-                past,
-                floor.max(version),
-                kind,
-                version.level());
+        return with(floor.max(version), kind, version.level());
     }
 
     public ClusterIdentityFile withKind(String newKind) {
-        return new ClusterIdentityFile(
-                dialect,
-                clusterId,
-                clusterName,
-                id,
-                incarnation,
-                state,
-                address,
-                firstMembers,
-                peers,
-                confirmed,
-                past,
-                floor,
-                newKind,
-                foundingLevel);
+        return with(floor, newKind, foundingLevel);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -221,7 +179,26 @@ public record ClusterIdentityFile(
                 foundingLevel);
     }
 
-    /** Returns a copy with new values for the fields that can change within one cluster. */
+    /** Returns a copy with new requirements for the programs that may run in the directory. */
+    private ClusterIdentityFile with(CompatibilityVersion newFloor, String newKind, int newFoundingLevel) {
+        return new ClusterIdentityFile(
+                dialect,
+                clusterId,
+                clusterName,
+                id,
+                incarnation,
+                state,
+                address,
+                firstMembers,
+                peers,
+                confirmed,
+                past,
+                newFloor,
+                newKind,
+                newFoundingLevel);
+    }
+
+    /** Returns a copy with new values for the fields that describe the membership. */
     private ClusterIdentityFile with(
             State newState,
             String newAddress,
