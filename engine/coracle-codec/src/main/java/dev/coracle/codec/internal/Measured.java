@@ -2,7 +2,6 @@ package dev.coracle.codec.internal;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.Arrays;
 
 /**
  * A value together with its precomputed encoded size. It can be written any number of times, from any thread, without
@@ -15,10 +14,10 @@ public final class Measured<T> {
 
     private final ProtobufCodec<T> codec;
     private final T value;
-    private final Lengths lengths;
+    private final int[] lengths;
     private final int size;
 
-    Measured(ProtobufCodec<T> codec, T value, Lengths lengths, int size) {
+    Measured(ProtobufCodec<T> codec, T value, int[] lengths, int size) {
         this.codec = codec;
         this.value = value;
         this.lengths = lengths;
@@ -40,31 +39,5 @@ public final class Measured<T> {
         ProtobufOutput out = ProtobufOutput.of(stream, Math.min(size, BUFFER_BYTES));
         writeTo(out);
         out.flush();
-    }
-
-    /**
-     * The encoded sizes of the protobuf messages that are nested in a value, in the order in which they are written.
-     */
-    static final class Lengths {
-        private static final int FEW = 8;
-
-        private int[] values = {};
-        private int count;
-
-        /** Reserves a slot for the length of the next nested message, and returns its index. */
-        int begin() {
-            if (count == values.length) {
-                values = Arrays.copyOf(values, Math.max(FEW, 2 * count));
-            }
-            return count++;
-        }
-
-        void end(int place, int length) {
-            values[place] = length;
-        }
-
-        int get(int place) {
-            return values[place];
-        }
     }
 }

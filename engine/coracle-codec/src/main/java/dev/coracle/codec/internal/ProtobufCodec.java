@@ -39,7 +39,7 @@ public abstract class ProtobufCodec<T> {
      * @throws ArithmeticException if the size exceeds the maximum length of an array
      */
     public final int sizeOf(T value) {
-        return measure(value).size();
+        return count(value).size();
     }
 
     /**
@@ -49,19 +49,23 @@ public abstract class ProtobufCodec<T> {
      * @throws ArithmeticException if the size exceeds the maximum length of an array
      */
     public final Measured<T> measure(T value) {
-        Measured.Lengths lengths = new Measured.Lengths();
-        ProtobufWriter counter = new ProtobufWriter(presence, null, lengths);
+        ProtobufWriter counter = count(value);
+        return new Measured<>(this, value, counter.lengths(), counter.size());
+    }
+
+    private ProtobufWriter count(T value) {
+        ProtobufWriter counter = new ProtobufWriter(presence);
         try {
             write(value, counter);
         } catch (IOException e) {
             throw Check.unreachable("counting writes nothing: " + e.getMessage());
         }
-        return new Measured<>(this, value, lengths, Math.toIntExact(counter.size()));
+        return counter;
     }
 
     /** Writes a value, given the measured lengths of its nested messages. */
-    final void write(T value, ProtobufOutput out, Measured.Lengths lengths) throws IOException {
-        write(value, new ProtobufWriter(presence, out, lengths));
+    final void write(T value, ProtobufOutput out, int[] lengths) throws IOException {
+        write(value, new ProtobufWriter(presence).beginWriting(out, lengths));
     }
 
     /**
@@ -78,13 +82,9 @@ public abstract class ProtobufCodec<T> {
      * not apply.
      */
     final void writeWithin(T value, ProtobufWriter outer) throws IOException {
-        if (outer.follows(presence)) {
-            write(value, outer);
-        } else {
-            ProtobufWriter inner = outer.with(presence);
-            write(value, inner);
-            outer.add(inner);
-        }
+        Presence outerRule = outer.follow(presence);
+        write(value, outer);
+        outer.follow(outerRule);
     }
 
     /**
@@ -93,10 +93,10 @@ public abstract class ProtobufCodec<T> {
      * @throws IllegalArgumentException if the value cannot be represented in this format
      */
     public final byte[] encode(T value) {
-        Measured<T> measured = measure(value);
-        byte[] bytes = new byte[measured.size()];
+        ProtobufWriter writer = count(value);
+        byte[] bytes = new byte[writer.size()];
         try {
-            measured.writeTo(ProtobufOutput.of(bytes, bytes.length));
+            write(value, writer.beginWriting(ProtobufOutput.of(bytes, bytes.length), writer.lengths()));
         } catch (IOException e) {
             throw Check.unreachable("the size was counted and there was room: " + e.getMessage());
         }

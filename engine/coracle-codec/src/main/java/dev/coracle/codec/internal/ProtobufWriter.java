@@ -3,6 +3,7 @@ package dev.coracle.codec.internal;
 import dev.coracle.raft.Bytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,29 +13,41 @@ import org.jspecify.annotations.Nullable;
  * does.
  */
 public final class ProtobufWriter {
-    private final Presence presence;
-    private final @Nullable ProtobufOutput out;
-    private final Measured.Lengths lengths;
+    private static final int[] NO_LENGTHS = {};
+    private static final int FEW_MESSAGES = 6;
+
+    /** The rule of the innermost message. */
+    private Presence presence;
+
+    private @Nullable ProtobufOutput out;
     private long size;
 
-    /**
-     * The number of nested messages written so far, which is the position of the next one's size in {@code lengths}.
-     */
+    /** The encoded sizes of the nested messages, in the order in which they begin. */
+    private int[] lengths = NO_LENGTHS;
+
+    /** The number of nested messages so far, which is the position of the next one's size in {@code lengths}. */
     private int next;
 
-    /**
-     * Creates a writer for {@code out}. If {@code out} is null, the writer only measures, and records the lengths of
-     * nested messages.
-     */
-    ProtobufWriter(Presence presence, @Nullable ProtobufOutput out, Measured.Lengths lengths) {
+    /** Creates a writer that only measures, until {@link #beginWriting} is called. */
+    ProtobufWriter(Presence presence) {
         this.presence = presence;
-        this.out = out;
-        this.lengths = lengths;
     }
 
     /** Returns the number of bytes measured so far. */
-    long size() {
-        return size;
+    int size() {
+        return Math.toIntExact(size);
+    }
+
+    int[] lengths() {
+        return lengths;
+    }
+
+    /** Prepares to write a message from its beginning, given the {@link #lengths} that were measured for it. */
+    ProtobufWriter beginWriting(ProtobufOutput target, int[] measured) {
+        out = target;
+        lengths = measured;
+        next = 0;
+        return this;
     }
 
     /** Writes an unsigned 64-bit integer field. */
@@ -144,40 +157,26 @@ public final class ProtobufWriter {
                 codec.writeWithin(value, this);
             }
         } else if (out == null) {
-            int place = lengths.begin();
+            int place = next++;
+            if (place == lengths.length) {
+                lengths = Arrays.copyOf(lengths, Math.max(FEW_MESSAGES, 2 * place));
+            }
             long before = size;
             codec.writeWithin(value, this);
             int length = Math.toIntExact(size - before);
-            lengths.end(place, length);
+            lengths[place] = length;
             head(number, length);
         } else {
-            head(number, lengths.get(next++));
+            head(number, lengths[next++]);
             codec.writeWithin(value, this);
         }
     }
 
-    /**
-     * Returns a writer that writes to the same output as this one, but uses {@code other} to decide whether fields with
-     * default values are written.
-     */
-    ProtobufWriter with(Presence other) {
-        ProtobufWriter inner = new ProtobufWriter(other, out, lengths);
-        inner.next = next;
-        return inner;
-    }
-
-    /** Checks whether this writer follows the given rule for writing fields with default values. */
-    boolean follows(Presence rule) {
-        return presence == rule;
-    }
-
-    /**
-     * Continues after a nested message that {@code inner}, a writer from {@link #with}, has processed. Adds the bytes
-     * that it measured, and skips the precomputed message lengths that it used.
-     */
-    void add(ProtobufWriter inner) {
-        size += inner.size;
-        next = inner.next;
+    /** Switches to another rule for writing fields with default values, and returns the previous rule. */
+    Presence follow(Presence rule) {
+        Presence previous = presence;
+        presence = rule;
+        return previous;
     }
 
     private void element(int number, String value) throws IOException {

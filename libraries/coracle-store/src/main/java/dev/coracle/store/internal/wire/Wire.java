@@ -27,6 +27,9 @@ public final class Wire {
      */
     public static final int STRICT_LEVEL = 5;
 
+    /** The most that a transaction with one put or get takes, besides its keys and its value. */
+    private static final long MAX_OVERHEAD_BYTES = 128;
+
     private Wire() {}
 
     /**
@@ -41,17 +44,21 @@ public final class Wire {
         } else if (request instanceof Request.Read read) {
             return checkSize(read.txn());
         } else if (request instanceof Request.Page page) {
-            return checkSize(Op.all(page.get()));
+            return checkSize(page.get());
         } else if (request instanceof Request.AwaitChanges changes) {
-            return checkSize(Op.all(Op.get(changes.span())));
+            return checkSize(Op.get(changes.span()));
         }
         return 0;
     }
 
-    private static int checkSize(Op.Txn txn) {
+    private static int checkSize(Op op) {
+        long bound = sizeBound(op);
+        if (bound <= MAX_REQUEST_BYTES) {
+            return (int) bound;
+        }
         int size;
         try {
-            size = EtcdOperationCodec.TXN.sizeOf(txn);
+            size = EtcdOperationCodec.TXN.sizeOf(op instanceof Op.Txn txn ? txn : Op.all(op));
         } catch (ArithmeticException e) {
             size = Integer.MAX_VALUE;
         }
@@ -62,6 +69,24 @@ public final class Wire {
                             + "; split the value or the transaction");
         }
         return size;
+    }
+
+    /** Returns an upper bound for the encoded size of an operation. It is cheap, and close for a single put or get. */
+    private static long sizeBound(Op op) {
+        Op only = op instanceof Op.Txn txn
+                        && txn.conditions().isEmpty()
+                        && txn.success().size() == 1
+                        && txn.failure().isEmpty()
+                ? txn.success().get(0)
+                : op;
+        if (only instanceof Op.Put put) {
+            return MAX_OVERHEAD_BYTES + put.key().size() + put.value().size();
+        }
+        return only instanceof Op.Get get
+                ? MAX_OVERHEAD_BYTES
+                        + get.span().key().size()
+                        + get.span().end().size()
+                : Long.MAX_VALUE;
     }
 
     /**

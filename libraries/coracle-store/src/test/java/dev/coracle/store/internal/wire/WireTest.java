@@ -186,6 +186,34 @@ class WireTest {
     }
 
     @Test
+    void theSizeLimitIsExactAlsoForSingleOperationsWithAllOptions() {
+        Op.Get.Bounds bounds = new Op.Get.Bounds(-1, -1);
+        ByteString key = ByteString.copyFrom(new byte[1 << 20]);
+        for (int rest = 130; rest >= 0; rest--) {
+            ByteString end = key.substring(0, Wire.MAX_REQUEST_BYTES - key.size() - rest);
+            for (Op op : List.of(
+                    new Op.Put(key, end, -1, 0, false, false, true),
+                    new Op.Get(
+                            new Span(key, end),
+                            -1,
+                            -1,
+                            Op.Get.Sort.VALUE,
+                            true,
+                            Op.Get.Content.KEYS,
+                            bounds,
+                            bounds))) {
+                Request request = new Request.Write(Op.all(op));
+                int size = EtcdOperationCodec.TXN.sizeOf(Op.all(op));
+                if (size <= Wire.MAX_REQUEST_BYTES) {
+                    assertThat(Wire.check(request)).isBetween(size, Wire.MAX_REQUEST_BYTES);
+                } else {
+                    assertThatThrownBy(() -> Wire.check(request)).hasMessageContaining(size + " bytes");
+                }
+            }
+        }
+    }
+
+    @Test
     void nestingIsReadOnlyAsDeepAsItIsAllowed() {
         Op.Txn txn = Op.all(Op.put("deep", ""));
         for (int depth = 2; depth <= 300; depth++) {
