@@ -10,7 +10,9 @@ import dev.coracle.store.StoreLimits;
 import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,35 @@ class WatchTest extends Served {
         Fields entry = Fields.of(1, "a", 2, first, 3, first, 4, 1, 5, "one");
         assertThat(events(stream, 2))
                 .containsExactly(Fields.of(2, entry), Fields.of(1, 1, 2, Fields.of(1, "a", 3, first + 2), 3, entry));
+    }
+
+    @Test
+    void manyWatchesOfABusyKeyGetEachEventOnceAndBeforeTheProgress() {
+        RawClient.Exchange stream = watch(1, "busy");
+        for (int id = 1; id < 100; id++) {
+            assertThat(stream.send(1, Fields.of(1, "busy")).next().number(ID)).isEqualTo(id);
+        }
+        List<Long> revisions = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            revisions.add(put("busy", ""));
+        }
+        stream.send(2, Fields.of(1, 7)).send(3, Fields.of());
+
+        Map<Long, List<Long>> seen = new HashMap<>();
+        for (Fields response = stream.next(); response.number(ID) >= 0; response = stream.next()) {
+            seen.computeIfAbsent(response.number(ID), id -> new ArrayList<>())
+                    .addAll(response.messages(EVENTS).stream()
+                            .map(WatchTest::revisionOf)
+                            .toList());
+        }
+        List<Long> untilCanceled = seen.remove(7L);
+        assertThat(untilCanceled).isEqualTo(revisions.subList(0, untilCanceled.size()));
+        assertThat(seen.values()).hasSize(99).allMatch(revisions::equals);
+
+        // No later event or request is needed to end a pause.
+        put("busy", "");
+        put("busy", "");
+        assertThat(events(stream, 2 * 99)).hasSize(2 * 99);
     }
 
     @Test

@@ -89,8 +89,8 @@ final class StoreBugs {
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,
                     "member/KeyChangeWaiters.java",
-                    "end(wait, next, event.revision() - 1)",
-                    "end(wait, next, event.revision())"),
+                    "endAll(range, next, event.revision() - 1)",
+                    "endAll(range, next, event.revision())"),
             bug(
                     "a write is repeated without a session",
                     Invariant.LINEARIZABILITY,

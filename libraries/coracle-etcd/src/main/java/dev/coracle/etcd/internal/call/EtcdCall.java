@@ -115,6 +115,11 @@ public final class EtcdCall implements Executor {
         }
     }
 
+    /** Runs a task after a short delay, even if the call is over by then. If it throws, the call fails. */
+    public void schedule(Runnable task, long delayNanos) {
+        var unused = loop.schedule(() -> guard(task), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
     /** Runs a task at intervals, until the call is over. If it throws, the call fails. */
     public void repeat(Runnable task, Duration interval) {
         long nanos = interval.toNanos();

@@ -50,6 +50,11 @@ public final class WatchStream implements StreamHandler {
      */
     private final Deque<Notice> outbox = new ArrayDeque<>();
 
+    private final WatchResponsePacer pacer = new WatchResponsePacer();
+
+    /** The IDs of the watches that may have events to read, but pause so that more events share their next response. */
+    private final Set<Long> paused = new LinkedHashSet<>();
+
     private @Nullable WatchRequest request;
     private boolean passScheduled;
     private long nextId;
@@ -121,7 +126,10 @@ public final class WatchStream implements StreamHandler {
         passScheduled = false;
         StoreState state = backend.feed().state();
         for (int pages = Math.min(due.size(), PAGES_PER_PASS); pages > 0 && flush(); pages--) {
-            advance(due.iterator().next(), state);
+            WatchSubscription watcher = due.iterator().next();
+            if (fragmenting || progressRequested || !maybePause(watcher)) {
+                advance(watcher, state);
+            }
         }
         WatchRequest taken = request;
         if (taken != null && !fragmenting && flush()) {
@@ -135,6 +143,25 @@ public final class WatchStream implements StreamHandler {
         if (flush() && !due.isEmpty()) {
             schedulePass();
         }
+    }
+
+    private boolean maybePause(WatchSubscription watcher) {
+        long pauseNanos = pacer.pauseNanos(watcher.round, System.nanoTime());
+        if (pauseNanos == 0) {
+            return false;
+        }
+        if (paused.isEmpty()) {
+            call.schedule(this::resume, pauseNanos);
+        }
+        paused.add(watcher.id);
+        due.remove(watcher);
+        return true;
+    }
+
+    private void resume() {
+        pacer.endRound();
+        paused.forEach(this::wake);
+        paused.clear();
     }
 
     /** Sends the queued responses while the call is ready, and returns whether it is still ready. */
@@ -162,6 +189,10 @@ public final class WatchStream implements StreamHandler {
             watcher.pass(batch);
             fragmenting = batch.isContinued();
             if (!fragmenting) {
+                // A watch that is still reading the history has full responses already, and must not pause.
+                if (!batch.events().isEmpty() && batch.next() > state.revision()) {
+                    watcher.round = pacer.onResponse(watcher.round, System.nanoTime());
+                }
                 due.remove(watcher);
                 if (!watcher.cursor.maybeWait()) {
                     due.add(watcher);

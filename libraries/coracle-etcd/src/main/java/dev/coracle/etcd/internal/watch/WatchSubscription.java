@@ -41,6 +41,10 @@ final class WatchSubscription {
 
     final long id;
     final WatchHistoryCursor cursor;
+
+    /** The {@link WatchResponsePacer}'s round in which this watch last had a response. */
+    long round;
+
     private final WatchRequest.Create options;
     private boolean sentEvents;
 

@@ -3,15 +3,19 @@ package dev.coracle.store.internal.member;
 import dev.coracle.store.Event;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.StoreState;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the queries that are waiting for a change in some key ranges. Processing a key change takes logarithmic time,
- * plus logarithmic time for each query that it wakes. Callers must limit how many queries wait, and for how long.
- * Thread-safe.
+ * Tracks the queries that are waiting for a change in some key ranges. Queries for the same range share one entry of the
+ * index. Processing a key change takes logarithmic time for each range that contains the key, plus constant time for
+ * each query that it wakes. Callers must limit how many queries wait, and for how long. Thread-safe.
  */
 final class KeyChangeWaiters {
     /**
@@ -30,26 +34,39 @@ final class KeyChangeWaiters {
 
     /** One listener's wait for a change in some key ranges. */
     static final class Wait {
-        private final List<Span> spans;
+        private final List<Range> ranges;
         private final Listener listener;
+        private boolean pending;
 
-        /**
-         * The ID under which the first awaited key range is stored in the interval tree {@code bySpan}. Further key
-         * ranges have the following IDs.
-         */
-        private final long firstId;
-
-        private Wait(List<Span> spans, Listener listener, long firstId) {
-            this.spans = spans;
+        private Wait(List<Range> ranges, Listener listener) {
+            this.ranges = ranges;
             this.listener = listener;
-            this.firstId = firstId;
         }
     }
 
-    private final Set<Wait> all = new LinkedHashSet<>();
+    /** A key range, and the waits for a change in it. */
+    private static final class Range {
+        final Span span;
+        final long id;
+        final Set<Wait> waits = new LinkedHashSet<>(2);
 
-    /** All registered waits, indexed by key range. */
-    private KeyRangeIntervalTree<Wait> bySpan = new KeyRangeIntervalTree<>();
+        Range(Span span, long id) {
+            this.span = span;
+            this.id = id;
+        }
+    }
+
+    private final Map<Span, Range> ranges =
+            new TreeMap<>(Comparator.comparing(Span::key, Span.ORDER).thenComparing(Span::end, Span.ORDER));
+
+    /** The values of {@link #ranges}, indexed by the keys that they contain. */
+    private KeyRangeIntervalTree<Range> byKey = new KeyRangeIntervalTree<>();
+
+    /**
+     * The ranges whose waits have been woken since the last {@link #sweep}. They stay indexed until then, because a
+     * watch soon waits for the same range again.
+     */
+    private final Set<Range> woken = new LinkedHashSet<>();
 
     private long nextId;
 
@@ -75,41 +92,72 @@ final class KeyChangeWaiters {
         if (seen.revision() != state.revision() || seen.clusterId() != state.clusterId()) {
             return null;
         }
-        Wait wait = new Wait(spans, listener, nextId);
-        KeyRangeIntervalTree<Wait> tree = bySpan;
+        Wait wait = new Wait(new ArrayList<>(spans.size()), listener);
         for (Span span : spans) {
-            tree = tree.plus(span, nextId++, wait);
+            Range range = ranges.computeIfAbsent(span, this::index);
+            wait.ranges.add(range);
+            range.waits.add(wait);
         }
-        all.add(wait);
-        bySpan = tree;
+        // Set last, so that a wait stays without effect if memory runs out above.
+        wait.pending = true;
         return wait;
     }
 
-    /** Removes a wait without notifying its listener. Returns false if the wait had already ended. */
-    synchronized boolean remove(Wait wait) {
-        if (!all.contains(wait)) {
-            return false;
+    private Range index(Span span) {
+        Range range = new Range(span, nextId++);
+        byKey = byKey.plus(span, range.id, range);
+        return range;
+    }
+
+    /** Removes a wait without notifying its listener. Does nothing if the wait has already ended. */
+    synchronized void remove(Wait wait) {
+        if (detach(wait)) {
+            wait.ranges.forEach(this::dropIfUnused);
         }
-        KeyRangeIntervalTree<Wait> tree = bySpan;
-        for (int i = 0; i < wait.spans.size(); i++) {
-            tree = tree.minus(wait.spans.get(i), wait.firstId + i);
+    }
+
+    private static boolean detach(Wait wait) {
+        boolean pending = wait.pending;
+        for (int i = 0; i < wait.ranges.size(); i++) {
+            wait.ranges.get(i).waits.remove(wait);
         }
-        bySpan = tree;
-        return all.remove(wait);
+        wait.pending = false;
+        return pending;
+    }
+
+    private void dropIfUnused(Range range) {
+        if (range.waits.isEmpty()) {
+            byKey = byKey.minus(range.span, range.id);
+            ranges.remove(range.span, range);
+        }
+    }
+
+    synchronized int indexedRanges() {
+        return ranges.size();
+    }
+
+    /** Drops the key ranges for which nobody has waited again. Must be called at short intervals. */
+    synchronized void sweep() {
+        woken.forEach(this::dropIfUnused);
+        woken.clear();
     }
 
     /** Advances to the store's next state, and wakes the queries that wait for a change to any of the changed keys. */
     synchronized void advance(StoreState next, List<Event> events) {
-        for (int i = 0; i < events.size() && !all.isEmpty(); i++) {
+        for (int i = 0; i < events.size() && !ranges.isEmpty(); i++) {
             Event event = events.get(i);
-            bySpan.find(event.entry().key(), wait -> end(wait, next, event.revision() - 1));
+            byKey.find(event.entry().key(), range -> {
+                // Drop a range that is found unused, so that further events do not have to visit it.
+                dropIfUnused(range);
+                endAll(range, next, event.revision() - 1);
+            });
         }
         state = next;
     }
 
     /** Replaces the state and ends all waits, after a change that has no events, such as restoring a snapshot. */
     synchronized void replace(StoreState next) {
-        List.copyOf(all).forEach(wait -> end(wait, next, state.revision()));
+        List.copyOf(ranges.values()).forEach(range -> endAll(range, next, state.revision()));
         state = next;
     }
 
@@ -118,8 +166,13 @@ final class KeyChangeWaiters {
         end(wait, state, state.revision());
     }
 
+    private void endAll(Range range, StoreState newest, long quietRevision) {
+        List.copyOf(range.waits).forEach(wait -> end(wait, newest, quietRevision));
+    }
+
     private void end(Wait wait, StoreState newest, long quietRevision) {
-        if (remove(wait)) {
+        woken.addAll(wait.ranges);
+        if (detach(wait)) {
             wait.listener.onEnd(newest, quietRevision);
         }
     }

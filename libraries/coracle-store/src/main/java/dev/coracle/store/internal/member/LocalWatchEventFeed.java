@@ -149,11 +149,12 @@ public final class LocalWatchEventFeed {
 
     /**
      * Releases the old store states that were kept after compactions and have expired. Also releases the indexes of
-     * lock queues that are no longer used.
+     * lock queues and key ranges that are no longer used.
      */
     void sweep(long nowNanos) {
         sweepStates(nowNanos);
         queues.sweep(nowNanos);
+        waiters.sweep();
     }
 
     private synchronized void sweepStates(long nowNanos) {
