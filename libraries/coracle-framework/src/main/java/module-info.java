@@ -26,6 +26,8 @@ module dev.coracle {
             dev.coracle.metrics,
             dev.coracle.store,
             dev.coracle.testkit;
+    exports dev.coracle.internal.foundation.future to
+            dev.coracle.store;
     exports dev.coracle.internal.foundation.records to
             dev.coracle.entities,
             dev.coracle.store;

@@ -95,9 +95,9 @@ final class StoreBugs {
                     "a write is repeated without a session",
                     Invariant.LINEARIZABILITY,
                     "client/StoreRequestSender.java",
-                    "sessions.propose(command, timeLeft)",
-                    "cluster.propose(command, timeLeft.get().dividedBy(8).plusNanos(1))"
-                            + ".exceptionallyCompose(failure -> cluster.propose(command, timeLeft.get()))"));
+                    "call.proposeInSession(command)",
+                    "cluster.propose(command, call.timeLeft().dividedBy(8).plusNanos(1))"
+                            + ".exceptionallyCompose(failure -> cluster.propose(command, call.timeLeft()))"));
 
     private StoreBugs() {}
 

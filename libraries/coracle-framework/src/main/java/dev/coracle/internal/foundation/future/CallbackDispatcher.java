@@ -139,7 +139,11 @@ public final class CallbackDispatcher implements Executor {
             previous = newest.get();
             promise.previous = previous;
         } while (!newest.compareAndSet(previous, promise));
-        if ((previous == null || stranded) && !FlushBatcher.defer(startDrain)) {
+        try {
+            if ((previous == null || stranded) && !FlushBatcher.defer(startDrain)) {
+                startDrain();
+            }
+        } catch (OutOfMemoryError notDeferred) {
             startDrain();
         }
     }
@@ -192,16 +196,28 @@ public final class CallbackDispatcher implements Executor {
         // Empty the stack first, before any allocation can throw an OutOfMemoryError. A new drain task starts only when
         // a promise is added to an empty stack. If this task died and left the stack non-empty, no later callback would
         // ever run.
-        RequestPromise<?> promise = newest.getAndSet(null);
-        List<RequestPromise<?>> batch = new ArrayList<>();
-        while (promise != null) {
-            batch.add(promise);
-            RequestPromise<?> previous = promise.previous;
-            promise.previous = null;
-            promise = previous;
+        RequestPromise<?> top = newest.getAndSet(null);
+        boolean delivered = false;
+        try {
+            List<RequestPromise<?>> batch = new ArrayList<>();
+            for (RequestPromise<?> promise = top; promise != null; promise = promise.previous) {
+                batch.add(promise);
+            }
+            Collections.reverse(batch);
+            FlushBatcher.run(
+                    batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
+            delivered = true;
+        } finally {
+            while (top != null) {
+                RequestPromise<?> promise = top;
+                top = promise.previous;
+                promise.previous = null;
+                if (!delivered) {
+                    // Memory has run out. Delivering a promise needs none, and may be repeated.
+                    deliver(promise);
+                }
+            }
         }
-        Collections.reverse(batch);
-        FlushBatcher.run(batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
     }
 
     private void deliverBatch(List<RequestPromise<?>> batch, AtomicInteger next) {

@@ -67,15 +67,29 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     @Nullable
     RequestPromise<?> previous;
 
-    RequestPromise(CallbackDispatcher dispatcher, boolean needsApplier) {
+    private volatile boolean inline;
+
+    protected RequestPromise(CallbackDispatcher dispatcher, boolean needsApplier) {
         super(dispatcher, needsApplier ? NEEDS_APPLIER : null);
     }
 
     // ---- completing
 
-    /** Completes this promise with a value. Callbacks run later, on another thread. */
+    /** Completes this promise with a value. By default, callbacks run later, on another thread. */
     public final void answer(T value) {
-        publishAndDispatch(value);
+        if (!inline) {
+            publishAndDispatch(value);
+        } else if (publish(value)) {
+            settle();
+        }
+    }
+
+    /**
+     * Makes a later {@link #answer} run the callbacks itself, which may be on a network thread or the applier. Use this
+     * only if the application never sees this promise, and all callbacks are Coracle's own short steps.
+     */
+    public final void answerInline() {
+        inline = true;
     }
 
     /** Completes this promise with a failure. Callbacks run later, on another thread. */

@@ -1,6 +1,7 @@
 package dev.coracle.internal.requests.retry;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.foundation.extension.InlineCodec;
 import dev.coracle.internal.foundation.records.BytesCodec;
 import dev.coracle.internal.foundation.records.FunctionBasedCodec;
 import java.util.Set;
@@ -24,6 +25,6 @@ public final class InlineDecoding {
 
     /** Returns the size of the largest frame whose values the codec may decode on a network thread, or 0 for none. */
     public static int maxBytes(Codec<?> codec) {
-        return OWN_CODECS.contains(codec.getClass()) ? MAX_BYTES : 0;
+        return codec instanceof InlineCodec || OWN_CODECS.contains(codec.getClass()) ? MAX_BYTES : 0;
     }
 }

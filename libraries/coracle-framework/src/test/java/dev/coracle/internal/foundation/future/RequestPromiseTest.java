@@ -60,6 +60,19 @@ class RequestPromiseTest {
     }
 
     @Test
+    void anInlinePromiseRunsItsCallbacksOnTheNodeUnlessItFails() throws Exception {
+        for (boolean fails : new boolean[] {false, true}) {
+            RequestPromise<String> promise = answersOn(dependents).newPromise();
+            promise.answerInline();
+            CompletableFuture<String> callback = promise.handle((value, failure) -> thread());
+
+            answerOnNode(fails ? failed -> failed.fail(new Exception()) : done -> done.answer(""), promise);
+
+            assertThat(callback.join()).isEqualTo(fails ? "dependents" : "node");
+        }
+    }
+
+    @Test
     void dependentsRunOnTheExecutor() throws Exception {
         for (Consumer<RequestPromise<String>> answer : List.<Consumer<RequestPromise<String>>>of(
                 p -> p.answer("x"), p -> p.fail(new IllegalStateException()))) {

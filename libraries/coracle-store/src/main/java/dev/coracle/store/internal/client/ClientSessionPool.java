@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,13 +23,17 @@ final class ClientSessionPool {
      * A pooled session. After {@link #WINDOW} commands, it accepts no more until all of them have completed. Guarded by
      * the pool's monitor.
      */
-    private static final class Slot {
+    static final class Slot {
         final CompletableFuture<ClientSession<Request, StoreResponse>> session;
         int taken;
         int pending;
 
         Slot(CompletableFuture<ClientSession<Request, StoreResponse>> session) {
             this.session = session;
+        }
+
+        boolean isOpen() {
+            return session.isDone() && !session.isCompletedExceptionally();
         }
     }
 
@@ -46,62 +49,36 @@ final class ClientSessionPool {
     }
 
     /**
-     * Proposes a command in a session that has capacity, and opens a new session if necessary.
+     * Proposes a command in a slot's session, as soon as that is open.
      *
      * @param timeLeft supplies the command's timeout once the session is open
      */
-    CompletableFuture<StoreResponse> propose(Request.Command command, Supplier<Duration> timeLeft) {
+    CompletableFuture<StoreResponse> propose(Slot slot, Request.Command command, Supplier<Duration> timeLeft) {
+        if (slot.isOpen()) {
+            return slot.session.join().propose(command, timeLeft.get());
+        }
         CompletableFuture<StoreResponse> reply = new CompletableFuture<>();
-        Slot slot = take();
-        if (slot == null) {
-            return CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
-                    RaftException.Kind.OVERLOADED,
-                    "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to complete"));
-        }
-        try {
-            // After an unexpected error, the command may never complete, which would eventually block the session.
-            // Remove the session from the pool.
-            Consumer<Throwable> onError = thrown -> {
-                drop(slot);
-                reply.completeExceptionally(thrown);
-            };
-            BiConsumer<ClientSession<Request, StoreResponse>, @Nullable Throwable> send = (session, notOpened) -> {
-                if (notOpened == null) {
-                    Duration timeout = timeLeft.get();
-                    scheduler.whenAnswered(
-                            session.propose(command, timeout),
-                            scheduler.nanoTime() + timeout.toNanos(),
-                            (result, failure) -> onAnswer(slot, result, failure, reply),
-                            onError);
-                } else {
-                    drop(slot);
-                    reply.completeExceptionally(notSent(RaftException.of(notOpened)));
-                }
-            };
-            if (slot.session.isDone() && !slot.session.isCompletedExceptionally()) {
-                send.accept(slot.session.join(), null);
-            } else {
-                scheduler.whenAnswered(slot.session, scheduler.nanoTime() + openTimeout.toNanos(), send, onError);
-            }
-        } catch (RuntimeException | Error thrown) {
+        Consumer<Throwable> onError = thrown -> {
             drop(slot);
-            throw thrown;
-        }
+            reply.completeExceptionally(thrown);
+        };
+        scheduler.whenAnswered(
+                slot.session,
+                scheduler.nanoTime() + openTimeout.toNanos(),
+                (session, notOpened) -> {
+                    if (notOpened == null) {
+                        Duration timeout = timeLeft.get();
+                        scheduler.whenAnswered(
+                                session.propose(command, timeout),
+                                scheduler.nanoTime() + timeout.toNanos(),
+                                (result, failure) -> Receiver.complete(reply, result, failure),
+                                onError);
+                    } else {
+                        onError.accept(notSent(RaftException.of(notOpened)));
+                    }
+                },
+                onError);
         return reply;
-    }
-
-    private void onAnswer(
-            Slot slot, StoreResponse result, @Nullable Throwable failure, CompletableFuture<StoreResponse> reply) {
-        release(slot);
-        if (failure == null) {
-            reply.complete(result);
-            return;
-        }
-        if (RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED
-                || StoreCallbackScheduler.isOverdue(failure)) {
-            drop(slot);
-        }
-        reply.completeExceptionally(failure);
     }
 
     /**
@@ -114,12 +91,14 @@ final class ClientSessionPool {
                 : failure;
     }
 
-    private synchronized @Nullable Slot take() {
+    /**
+     * Reserves a place for one command, and begins to open a new session if necessary. The caller must later call {@link
+     * #release} or {@link #drop}. Returns null if all sessions are full.
+     */
+    synchronized @Nullable Slot take() {
         Slot free = null;
-        for (Slot slot : slots) {
-            if (free == null && slot.taken < WINDOW) {
-                free = slot;
-            }
+        for (int i = 0; i < slots.size() && free == null; i++) {
+            free = slots.get(i).taken < WINDOW ? slots.get(i) : null;
         }
         if (free == null) {
             if (slots.size() == MAX_SESSIONS) {
@@ -133,13 +112,29 @@ final class ClientSessionPool {
         return free;
     }
 
-    private synchronized void release(Slot slot) {
+    static RaftException full() {
+        return StoreExceptionFactory.retryable(
+                RaftException.Kind.OVERLOADED,
+                "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to complete");
+    }
+
+    /** Gives up the place of a command that has ended, with the given failure or successfully. */
+    synchronized void release(Slot slot, @Nullable Throwable failure) {
         if (--slot.pending == 0) {
             slot.taken = 0;
         }
+        if (failure != null
+                && (RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED
+                        || StoreCallbackScheduler.isOverdue(failure))) {
+            drop(slot);
+        }
     }
 
-    private synchronized void drop(Slot slot) {
+    /**
+     * Removes a session from the pool. This is necessary after an unexpected error, because a command that never
+     * completes would eventually block the session.
+     */
+    synchronized void drop(Slot slot) {
         slots.remove(slot);
     }
 

@@ -13,6 +13,14 @@ interface Receiver<T> {
     /** Accepts either a value or a failure. The other argument is null. */
     void accept(@Nullable T value, @Nullable Throwable failure);
 
+    /**
+     * Returns whether this receiver may get a response on the thread that delivers it, such as a network thread or the
+     * applier. It must then be quick, and run neither application code nor other steps.
+     */
+    default boolean runsInline() {
+        return false;
+    }
+
     /** Starts a request, and returns a future of its outcome. */
     static <T> CompletableFuture<T> toFuture(Consumer<Receiver<T>> request) {
         CompletableFuture<T> outcome = new CompletableFuture<>();

@@ -2,7 +2,9 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.Heap;
 import dev.coracle.RaftException;
+import dev.coracle.internal.foundation.future.CallbackDispatcher;
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.node.transport.FlushBatcher;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -38,6 +40,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     private final World world;
     private final World.Worker timer;
     private final Executor steps;
+    private final CallbackDispatcher results;
 
     /**
      * The callbacks (steps) that have been scheduled but have not finished. Guarded by {@code this}, like
@@ -50,6 +53,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     public StoreCallbackScheduler(World world) {
         this.world = world;
         steps = world.threads().reserved().dependents();
+        results = new CallbackDispatcher(world.threads(), null);
         timer = world.threads().forPurpose(World.Purpose.TIMERS).worker("coracle-store-timer");
         timer.repeat(this::sweep, SWEEP_NANOS);
     }
@@ -68,6 +72,11 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      */
     public Executor callbacks() {
         return world.threads().dependents();
+    }
+
+    /** Returns a future for the application. The callbacks of futures that complete together run as one batch. */
+    public <T> StoreResultFuture<T> newResult() {
+        return new StoreResultFuture<>(results);
     }
 
     /**
@@ -159,8 +168,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      * must complete eventually.
      */
     public <T> StoreResultFuture<T> forApplication(CompletableFuture<T> future) {
-        StoreResultFuture<T> copy = new StoreResultFuture<>(callbacks());
-        whenDone(future, () -> copy.publish(future));
+        StoreResultFuture<T> copy = newResult();
+        whenDone(future, () -> copy.adopt(future));
         return copy;
     }
 
@@ -237,6 +246,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
 
     /** Waits until a future is done. */
     public void await(CompletableFuture<?> future) throws InterruptedException {
+        // In a batch of callbacks, the awaited request may not have been sent yet.
+        FlushBatcher.flushNow();
         world.threads().await(future);
     }
 

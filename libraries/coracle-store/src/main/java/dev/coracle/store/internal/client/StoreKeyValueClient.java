@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link Keys} by sending requests to the cluster. The application and the built-in structures, such as maps
@@ -76,12 +77,15 @@ public final class StoreKeyValueClient implements Keys {
 
     @Override
     public CompletableFuture<Result.Get> get(Op.Get get) {
-        return get.sort() == Op.Get.Sort.KEY && !get.descending()
-                ? call(
-                        RequestObserver.Kind.QUERY,
-                        receiver -> PagedKeyRangeRead.start(requests, get, consistency, receiver),
-                        PagedKeyRangeRead.Content::result)
-                : ask(new Request.Read(Op.all(get)), consistency, reply -> (Result.Get) onlyResultOf(reply));
+        if (get.sort() != Op.Get.Sort.KEY || get.descending()) {
+            return ask(new Request.Read(Op.all(get)), consistency, reply -> (Result.Get) onlyResultOf(reply));
+        } else if (get.span().isSingle()) {
+            return ask(new Request.Page(get), consistency, reply -> (Result.Get) onlyResultOf(reply));
+        }
+        return call(
+                RequestObserver.Kind.QUERY,
+                receiver -> PagedKeyRangeRead.start(requests, get, consistency, receiver),
+                PagedKeyRangeRead.Content::result);
     }
 
     @Override
@@ -147,20 +151,32 @@ public final class StoreKeyValueClient implements Keys {
     /** Starts a traced request, and returns a future of the function's result for its response. */
     private <T, R> CompletableFuture<R> call(
             RequestObserver.Kind kind, Consumer<Receiver<T>> request, Function<T, R> function) {
-        CompletableFuture<R> result =
-                forApplication ? new StoreResultFuture<>(requests.scheduler().callbacks()) : new CompletableFuture<>();
+        CompletableFuture<R> result = forApplication ? requests.scheduler().newResult() : new CompletableFuture<>();
         return traces.of(kind, () -> {
-            request.accept((reply, failure) -> {
-                R value = reply == null ? null : function.apply(reply);
-                Throwable wrapped = failure == null ? null : new CompletionException(failure);
-                if (result instanceof StoreResultFuture<R> shown) {
-                    shown.publish(value, wrapped);
-                } else {
-                    Receiver.complete(result, value, wrapped);
-                }
-            });
+            request.accept(new ResultReceiver<>(result, function, StoreCallTrace.current() != null));
             return result;
         });
+    }
+
+    /** Completes a future with a function's result for a response. */
+    private record ResultReceiver<T, R>(CompletableFuture<R> result, Function<T, R> function, boolean traced)
+            implements Receiver<T> {
+        @Override
+        public void accept(@Nullable T reply, @Nullable Throwable failure) {
+            R value = reply == null ? null : function.apply(reply);
+            Throwable wrapped = failure == null ? null : new CompletionException(failure);
+            if (result instanceof StoreResultFuture<R> shown) {
+                shown.adopt(value, wrapped);
+            } else {
+                Receiver.complete(result, value, wrapped);
+            }
+        }
+
+        @Override
+        public boolean runsInline() {
+            // Ending a trace calls the application's observer.
+            return result instanceof StoreResultFuture && !traced;
+        }
     }
 
     private static Result.Txn resultOf(StoreResponse reply) {

@@ -4,6 +4,7 @@ import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
+import dev.coracle.internal.foundation.future.RequestPromise;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,12 +70,12 @@ public final class StoreRequestSender {
     }
 
     void once(Request.Command command, Duration limit, Receiver<StoreResponse> receiver) {
-        new Call(timeLeft -> sessions.propose(command, timeLeft), limit, receiver).send(command);
+        new Call(call -> call.proposeInSession(command), limit, receiver).send(command);
     }
 
     /** Proposes a command without a session. An unknown outcome is reported to the caller. */
     public CompletableFuture<StoreResponse> propose(Request.Command command, Duration limit) {
-        Sender sender = timeLeft -> cluster.propose(command, timeLeft.get());
+        Sender sender = call -> cluster.propose(command, call.timeLeft());
         return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).send(command));
     }
 
@@ -84,7 +84,7 @@ public final class StoreRequestSender {
      * changes.
      */
     public CompletableFuture<StoreResponse> repeat(Request.Command command, Duration limit) {
-        Sender sender = timeLeft -> IdempotentCommandResender.send(cluster, scheduler, command, timeLeft.get());
+        Sender sender = call -> IdempotentCommandResender.send(cluster, scheduler, command, call.timeLeft());
         return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).send(command));
     }
 
@@ -93,7 +93,7 @@ public final class StoreRequestSender {
     }
 
     void ask(Request.Question question, Consistency consistency, Receiver<StoreResponse> receiver) {
-        new Call(timeLeft -> cluster.ask(question, consistency, timeLeft.get()), timeout, receiver).send(question);
+        new Call(call -> cluster.ask(question, consistency, call.timeLeft()), timeout, receiver).send(question);
     }
 
     /**
@@ -101,7 +101,7 @@ public final class StoreRequestSender {
      * that verify that this process still holds its locks.
      */
     public CompletableFuture<StoreResponse> check(Request.Question question, Duration limit) {
-        Sender sender = timeLeft -> cluster.ask(question, Consistency.LINEARIZABLE, timeLeft.get());
+        Sender sender = call -> cluster.ask(question, Consistency.LINEARIZABLE, call.timeLeft());
         return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).begin());
     }
 
@@ -153,15 +153,21 @@ public final class StoreRequestSender {
 
     /** Sends one attempt of a request. */
     private interface Sender {
-        CompletableFuture<StoreResponse> send(Supplier<Duration> timeLeft);
+        CompletableFuture<StoreResponse> send(Call call);
     }
 
     /** One request, from its first attempt to its outcome. Its steps run one at a time. */
     private final class Call {
         private final Duration limit;
         private final Receiver<StoreResponse> receiver;
-        private Sender sender;
+        private final Sender sender;
         private long deadlineNanos;
+
+        /** The request, if it counts toward this process's limits, and otherwise null. */
+        private @Nullable Request limited;
+
+        /** The session in which the current attempt has a place, or null. */
+        private ClientSessionPool.@Nullable Slot slot;
 
         /** This request's share of the quota in bytes, or -1 if it holds none. */
         private int shareBytes = -1;
@@ -177,8 +183,7 @@ public final class StoreRequestSender {
             try {
                 int sizeBytes = Wire.check(request);
                 if (!(request instanceof Request.Renew)) {
-                    Sender unpaced = sender;
-                    sender = timeLeft -> cluster.pace(request, () -> unpaced.send(timeLeft));
+                    limited = request;
                     quota.take(sizeBytes);
                     shareBytes = sizeBytes;
                 }
@@ -203,14 +208,33 @@ public final class StoreRequestSender {
                 end(null, StoreExceptionFactory.stopped());
                 return;
             }
-            Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
-            // Allow extra time for the response, because a client session may have to be opened before the request is
-            // sent.
-            scheduler.whenAnswered(
-                    sender.send(timeLeft), deadlineNanos + timeout.toNanos(), this::onAnswer, this::abort);
+            CompletableFuture<StoreResponse> reply =
+                    limited == null ? sender.send(this) : cluster.pace(limited, () -> sender.send(this));
+            if (receiver.runsInline() && reply instanceof RequestPromise<StoreResponse> sent) {
+                sent.answerInline();
+            }
+            // Allow extra time for the response, unless the request has certainly been sent. For example, a client
+            // session may have to be opened first.
+            long extraNanos = slot != null && slot.isOpen() ? 0 : timeout.toNanos();
+            scheduler.whenAnswered(reply, deadlineNanos + extraNanos, this::onAnswer, this::abort);
+        }
+
+        Duration timeLeft() {
+            return Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+        }
+
+        CompletableFuture<StoreResponse> proposeInSession(Request.Command command) {
+            slot = sessions.take();
+            return slot == null
+                    ? CompletableFuture.failedFuture(ClientSessionPool.full())
+                    : sessions.propose(slot, command, this::timeLeft);
         }
 
         private void onAnswer(StoreResponse reply, @Nullable Throwable failure) {
+            if (slot != null) {
+                sessions.release(slot, failure);
+                slot = null;
+            }
             if (failure != null) {
                 onFailure(failure);
             } else if (reply instanceof StoreResponse.Refused refused) {
@@ -262,6 +286,9 @@ public final class StoreRequestSender {
 
         /** Fails the request with an unknown outcome, after an unexpected error. */
         private void abort(Throwable thrown) {
+            if (slot != null) {
+                sessions.drop(slot);
+            }
             end(null, RaftException.of(thrown));
         }
 

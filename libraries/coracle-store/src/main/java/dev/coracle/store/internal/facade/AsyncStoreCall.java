@@ -23,7 +23,7 @@ final class AsyncStoreCall<R> {
 
     AsyncStoreCall(StoreCallbackScheduler scheduler) {
         this.scheduler = scheduler;
-        result = new StoreResultFuture<>(scheduler.callbacks());
+        result = scheduler.newResult();
     }
 
     /** Completes the call with the result of applying a function to a request's response. */
@@ -43,10 +43,10 @@ final class AsyncStoreCall<R> {
                     if (failure == null) {
                         scheduler.callbacks().execute(() -> run(step, answer));
                     } else {
-                        result.publish(CompletableFuture.failedFuture(failure));
+                        result.adopt(CompletableFuture.failedFuture(failure));
                     }
                 },
-                thrown -> result.publish(CompletableFuture.failedFuture(RaftException.of(thrown))));
+                thrown -> result.adopt(CompletableFuture.failedFuture(RaftException.of(thrown))));
     }
 
     /**

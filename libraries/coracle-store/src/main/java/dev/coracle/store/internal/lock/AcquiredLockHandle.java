@@ -86,8 +86,8 @@ final class AcquiredLockHandle implements Hold {
         }
         // Create a new future if the application has completed or canceled the previous one.
         if (lost == null || lost.isDone()) {
-            StoreResultFuture<Hold> fresh = new StoreResultFuture<>(scheduler.callbacks());
-            onLoss(() -> fresh.publish(CompletableFuture.completedFuture(this)));
+            StoreResultFuture<Hold> fresh = scheduler.newResult();
+            onLoss(() -> fresh.adopt(CompletableFuture.completedFuture(this)));
             lost = fresh;
         }
         return lost;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.Codec;
+import dev.coracle.internal.foundation.extension.InlineCodec;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
@@ -15,7 +15,7 @@ import java.time.Duration;
  * Encodes replies as {@link StoreMessageEnvelope}s. Client sessions store the encoded replies, so the number that
  * identifies a kind of reply must never change its meaning.
  */
-final class ReplyCodec implements Codec<StoreResponse> {
+final class ReplyCodec implements InlineCodec<StoreResponse> {
     private static final int REFUSED = 1;
     private static final int DONE = 2;
     static final int RAN = 3;
