@@ -63,7 +63,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * The fixed heap usage of one revision in the history. It excludes the list of events and the {@link Keyspace},
      * because most revisions store neither.
      */
-    private static final HeapFootprint REVISION = objects(56, 72);
+    private static final HeapFootprint REVISION = objects(72, 96);
 
     private static HeapFootprint objects(long narrow, long wide) {
         return new HeapFootprint(narrow, wide, 0);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable B+ tree of entries, ordered by the unsigned bytes of their keys. Each node is itself a tree. An update
- * copies the nodes on the way to its leaf. The exception is {@link #overwrite}, which only {@link KeyTreeVersion} uses.
+ * copies the path to its leaf, and one that only changes a value shares all key arrays.
  */
 final class KeyTree {
     static final KeyTree EMPTY = new KeyTree(new byte[0][], new Object[0], true, 0);
@@ -86,21 +86,12 @@ final class KeyTree {
         return (KeyValue) node.items[(int) rest];
     }
 
-    /**
-     * Returns a tree in which an entry replaces the one at {@code path}, which has the same key. Nodes that this tree
-     * shares with {@code base} are copied, and all others are changed in place. Nothing changes if this method throws.
-     *
-     * @param base this tree, or the tree that it was derived from by calls of this method
-     */
-    @SuppressWarnings("ReferenceEquality")
-    KeyTree overwrite(KeyTree base, long path, KeyValue entry) {
-        KeyTree own = this == base ? new KeyTree(keys, hints, Arrays.copyOf(items, items.length), leaf, size) : this;
+    /** Returns a tree in which an entry replaces the one at {@code path}, which must have the same key. */
+    KeyTree overwrite(long path, KeyValue entry) {
         int place = (int) (path % MAX_ITEMS);
-        Object item = leaf ? entry : child(place).overwrite(base.child(place), path >>> PLACE_BITS, entry);
-        if (own.items[place] != item) {
-            own.items[place] = item;
-        }
-        return own;
+        Object[] newItems = Arrays.copyOf(items, items.length);
+        newItems[place] = leaf ? entry : child(place).overwrite(path >>> PLACE_BITS, entry);
+        return new KeyTree(keys, hints, newItems, leaf, size);
     }
 
     /** Returns the number of entries whose keys are lower than the given key. */

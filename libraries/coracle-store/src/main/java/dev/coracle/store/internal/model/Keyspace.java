@@ -13,22 +13,32 @@ public final class Keyspace {
     public static final Keyspace EMPTY = new Keyspace(KeyTree.EMPTY);
 
     /** The entries, sorted by {@link Span#ORDER}. */
-    private final KeyTreeVersion version;
+    private final KeyTree tree;
 
     private Keyspace(KeyTree tree) {
-        this(new KeyTreeVersion(tree));
-    }
-
-    private Keyspace(KeyTreeVersion version) {
-        this.version = version;
+        this.tree = tree;
     }
 
     public int size() {
-        return version.size();
+        return tree.size();
     }
 
     public @Nullable KeyValue get(ByteString key) {
-        return version.get(KeyBackingArrayAccessor.of(key));
+        return tree.get(KeyBackingArrayAccessor.of(key));
+    }
+
+    /** Returns a key's {@linkplain KeyTree#pathOf path}, with which it is read and overwritten without a search. */
+    long pathOf(ByteString key) {
+        return tree.pathOf(KeyBackingArrayAccessor.of(key));
+    }
+
+    @Nullable
+    KeyValue at(long path) {
+        return tree.at(path);
+    }
+
+    Keyspace overwrite(long path, KeyValue entry) {
+        return new Keyspace(tree.overwrite(path, entry));
     }
 
     /** Returns the entries of a key range in ascending key order. Finding and counting them takes logarithmic time. */
@@ -42,27 +52,14 @@ public final class Keyspace {
             KeyValue found = span.isSingle() ? get(span.key()) : null;
             return found == null ? List.of() : List.of(found);
         }
-        KeyTree tree = version.tree();
         int end = span.isUnbounded() ? tree.size() : tree.rank(KeyBackingArrayAccessor.of(span.end()));
         return tree.between(tree.rank(KeyBackingArrayAccessor.of(span.key())), end, descending);
     }
 
-    /** Returns the keyspace that results from applying an event. Its previous entry, if any, must be this keyspace's. */
+    /** Returns the keyspace that results from applying an event. */
     public Keyspace after(Event event) {
         KeyValue entry = event.entry();
-        if (event.previous() != null && !event.isDeletion()) {
-            return new Keyspace(version.overwrite(event.previous(), entry));
-        }
-        byte[] key = KeyBackingArrayAccessor.of(entry.key());
-        return new Keyspace(version.tree().with(key, event.isDeletion() ? null : entry));
-    }
-
-    /**
-     * Ensures that this keyspace retains no entries but its own. Otherwise, it may retain those of the overwrites that
-     * directly precede and follow it.
-     */
-    void releaseOtherVersions() {
-        var unused = version.tree();
+        return new Keyspace(tree.with(KeyBackingArrayAccessor.of(entry.key()), event.isDeletion() ? null : entry));
     }
 
     /** Returns the keyspace that results from applying those events that are in the key range. */
@@ -79,7 +76,7 @@ public final class Keyspace {
      * are ignored. Each event must still include the entry that it replaced.
      */
     Keyspace before(List<Event> events, Span span) {
-        KeyTree earlier = version.tree();
+        KeyTree earlier = tree;
         for (int i = events.size() - 1; i >= 0; i--) {
             ByteString key = events.get(i).entry().key();
             KeyValue previous = events.get(i).previous();

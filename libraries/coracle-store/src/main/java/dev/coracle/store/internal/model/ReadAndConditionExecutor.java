@@ -99,7 +99,7 @@ public final class ReadAndConditionExecutor {
     Result.Get get(Keyspace keys, Op.Get get, long revision) {
         boolean inKeyOrder = get.sort() == Op.Get.Sort.KEY;
         Collection<KeyValue> span = keys.range(get.span(), inKeyOrder && get.descending());
-        List<KeyValue> entries = new ArrayList<>();
+        List<KeyValue> entries = List.of();
         if (get.content() != Op.Get.Content.COUNT) {
             for (KeyValue entry : inKeyOrder ? span : sorted(span, get)) {
                 visit(0);
@@ -109,7 +109,8 @@ public final class ReadAndConditionExecutor {
                 if ((get.limit() > 0 && entries.size() == get.limit()) || resultBytes > pageBytes) {
                     return new Result.Get(revision, entries, span.size(), true);
                 }
-                entries.add(returned(get.content() == Op.Get.Content.KEYS ? withoutValue(entry) : entry));
+                KeyValue shown = get.content() == Op.Get.Content.KEYS ? withoutValue(entry) : entry;
+                entries = StoreStateBuilder.plus(entries, returned(shown));
             }
         }
         return new Result.Get(revision, entries, span.size(), false);

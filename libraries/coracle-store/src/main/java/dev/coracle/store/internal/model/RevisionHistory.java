@@ -7,12 +7,12 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The retained revisions of the store, each with its keys and events. Instances are effectively immutable. Successive
- * instances share one table, but an append writes only to a slot that no earlier instance reads.
+ * instances share one array, but an append writes only to a slot that no earlier instance reads.
  *
  * <p>Only a few revisions keep their tree of keys and values, because keeping every tree would burden the garbage
  * collector. The trees of the other revisions are rebuilt from the events on demand. Some of the rebuilt trees are
@@ -27,7 +27,8 @@ public final class RevisionHistory {
 
     /**
      * The interval at which the history permanently stores a revision's tree of keys and values, in bytes as counted
-     * toward its size limit. It also bounds what a {@link KeyTreeVersion} retains of other versions.
+     * toward its size limit. A full history of the default size can then drop revisions without rebuilding a tree,
+     * whatever the size of its values.
      */
     private static final long BYTES_PER_KEPT_TREE = 3 << 20;
 
@@ -37,14 +38,78 @@ public final class RevisionHistory {
      */
     static final int EVENTS_PER_DERIVED_TREE = 32;
 
-    /** The revisions, which may start before the oldest one. The table always has the keys of its first revision. */
-    private final RevisionTable table;
+    private static final class Revision {
+        /**
+         * The keys and values as of this revision. Null unless they were stored when the revision was appended, or were
+         * rebuilt and cached by a later read. Set at most once. Never null for the first revision in the array.
+         */
+        volatile @Nullable Keyspace keys;
+
+        /**
+         * The revision's single event, or a list if there are several. Omitting the list saves the garbage collector
+         * one object per revision.
+         */
+        private final Object events;
+
+        /** The cumulative size of all events up to this revision. Only differences between revisions are meaningful. */
+        final long total;
+
+        /**
+         * The total {@link HeapFootprint} of all revisions up to this one. Its three components are stored in this
+         * field and the next two, which saves one object per revision.
+         */
+        final long narrow;
+
+        final long wide;
+        final long padding;
+
+        /**
+         * An index that lets watches skip irrelevant events, or null until it is first needed. If this revision is a
+         * multiple of {@code WatchEventIndex.REVISIONS}, the index covers that many revisions from here on. Otherwise,
+         * it covers only this revision. No locking is needed, because concurrent readers build equal indexes.
+         */
+        volatile @Nullable WatchEventIndex index;
+
+        Revision(@Nullable Keyspace keys, List<Event> events, long total, HeapFootprint sum) {
+            this.keys = keys;
+            this.events = events.size() == 1 ? events.get(0) : List.copyOf(events);
+            this.total = total;
+            narrow = sum.narrow();
+            wide = sum.wide();
+            padding = sum.padding();
+        }
+
+        // The cast is safe, because the constructor stores either one Event or a list of them.
+        @SuppressWarnings("unchecked")
+        List<Event> events() {
+            return events instanceof Event only ? List.of(only) : (List<Event>) events;
+        }
+
+        /**
+         * Caches a rebuilt key tree for this revision, unless one is cached already. An existing tree is never
+         * replaced, so that the trees that concurrent readers derive from it share their nodes.
+         */
+        synchronized void keep(Keyspace derived) {
+            if (keys == null) {
+                keys = derived;
+            }
+        }
+
+        HeapFootprint sum() {
+            return new HeapFootprint(narrow, wide, padding);
+        }
+    }
+
+    private final Revision[] revisions;
 
     /**
-     * The heap usage of the events of the table's first revision. It is kept separately because these events, unlike
-     * later ones, do not hold the keys' previous values.
+     * The heap usage of the events of {@code revisions[0]}. It is kept separately because these events, unlike later
+     * ones, do not hold the keys' previous values.
      */
     private final HeapFootprint first;
+
+    /** The array index of the oldest revision. */
+    private final int start;
 
     private final long oldest;
     private final long newest;
@@ -53,14 +118,16 @@ public final class RevisionHistory {
     private final Keyspace newestKeys;
 
     private RevisionHistory(
-            RevisionTable table,
+            Revision[] revisions,
             HeapFootprint first,
+            int start,
             long oldest,
             long newest,
             boolean compacted,
             Keyspace newestKeys) {
-        this.table = table;
+        this.revisions = revisions;
         this.first = first;
+        this.start = start;
         this.oldest = oldest;
         this.newest = newest;
         this.compacted = compacted;
@@ -69,9 +136,8 @@ public final class RevisionHistory {
 
     /** Returns a history with a single revision. The events must not include the entries that they replaced. */
     public static RevisionHistory of(long revision, boolean compacted, Keyspace keys, List<Event> events) {
-        RevisionTable table = RevisionTable.startingAt(revision).set(revision, events, 0, HeapFootprint.NONE);
-        table.keep(revision, keys);
-        return new RevisionHistory(table, footprintOf(events), revision, revision, compacted, keys);
+        Revision[] only = {new Revision(keys, events, 0, HeapFootprint.NONE)};
+        return new RevisionHistory(only, footprintOf(events), 0, revision, revision, compacted, keys);
     }
 
     private static HeapFootprint footprintOf(List<Event> events) {
@@ -96,17 +162,17 @@ public final class RevisionHistory {
      * because the history must always keep at least one revision.
      */
     public long bytes() {
-        return bytesAfter(oldest);
+        return at(newest).total - at(oldest).total;
     }
 
     /** Returns the history's heap usage, excluding the current keys. */
     public HeapFootprint footprint() {
-        return first.plus(after(table.first()));
+        return first.plus(after(revisions[0]));
     }
 
     /** Returns the part of {@link #footprint} that a compaction could free immediately. */
     public HeapFootprint compactable() {
-        return after(oldest);
+        return after(at(oldest));
     }
 
     /**
@@ -123,19 +189,19 @@ public final class RevisionHistory {
      * limit, {@code limitBytes}. Unless the history is nearly full, this is simply the oldest revision.
      */
     public long firstLasting(long limitBytes) {
-        return firstFrom(oldest, revision -> bytesAfter(revision) <= limitBytes - limitBytes / 8);
+        return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
     }
 
     /**
      * Returns the first revision at or after {@code from} that meets the condition, or the newest revision. This is a
      * binary search, so the condition must also hold for all later revisions.
      */
-    private long firstFrom(long from, LongPredicate condition) {
+    private long firstFrom(long from, Predicate<Revision> condition) {
         long low = from;
         long high = newest;
         while (low < high) {
             long middle = (low + high) >>> 1;
-            if (condition.test(middle)) {
+            if (condition.test(at(middle))) {
                 high = middle;
             } else {
                 low = middle + 1;
@@ -149,17 +215,12 @@ public final class RevisionHistory {
      * history, has but this one has dropped. They cannot be freed while the older version is referenced.
      */
     public long droppedSince(RevisionHistory earlier) {
-        long dropped = table.sum(table.first()).atMost()
-                - earlier.table.sum(earlier.table.first()).atMost();
+        long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
         return dropped <= 0 ? 0 : earlier.first.atMost() + dropped;
     }
 
-    private HeapFootprint after(long revision) {
-        return table.sum(newest).minus(table.sum(revision));
-    }
-
-    private long bytesAfter(long revision) {
-        return table.total(newest) - table.total(revision);
+    private HeapFootprint after(Revision revision) {
+        return at(newest).sum().minus(revision.sum());
     }
 
     /** Returns the keys as of a revision, which must be in the history. */
@@ -172,15 +233,15 @@ public final class RevisionHistory {
      * {@code span}, but those may reflect any revision and must not be used.
      */
     public Keyspace keysAt(long revision, Span span) {
-        checkRetained(revision);
+        int place = placeOf(revision);
         if (revision == newest || (span.isSingle() && isUnchangedSince(revision, span.key()))) {
             return newestKeys;
         }
-        Keyspace kept = table.keys(revision);
+        Keyspace kept = revisions[place].keys;
         if (kept != null) {
             return kept;
         }
-        return isRecent(revision) ? undoTo(revision, span) : redoTo(revision, span);
+        return isRecent(place) ? undoTo(place, span) : redoTo(place, span);
     }
 
     private boolean isUnchangedSince(long revision, ByteString key) {
@@ -188,10 +249,10 @@ public final class RevisionHistory {
         return entry != null && entry.modRevision() <= revision;
     }
 
-    private boolean isRecent(long revision) {
+    private boolean isRecent(int place) {
         int events = 0;
-        for (long i = newest; i > revision && events < EVENTS_PER_DERIVED_TREE; i--) {
-            events += table.events(i).size();
+        for (int i = placeOf(newest); i > place && events < EVENTS_PER_DERIVED_TREE; i--) {
+            events += revisions[i].events().size();
         }
         return events < EVENTS_PER_DERIVED_TREE;
     }
@@ -200,35 +261,35 @@ public final class RevisionHistory {
      * Rebuilds the keys of a recent revision, by starting from the current keys and undoing the later events. Unlike
      * replaying events forward, this caches no key trees. It is used for readers that are only slightly behind.
      */
-    private Keyspace undoTo(long revision, Span span) {
+    private Keyspace undoTo(int place, Span span) {
         Keyspace keys = newestKeys;
-        for (long i = newest; i > revision; i--) {
-            keys = keys.before(table.events(i), span);
+        for (int i = placeOf(newest); i > place; i--) {
+            keys = keys.before(revisions[i].events(), span);
         }
         return keys;
     }
 
-    private Keyspace redoTo(long revision, Span span) {
-        long base = revision;
-        while (table.keys(base) == null) {
+    private Keyspace redoTo(int place, Span span) {
+        int base = place;
+        while (revisions[base].keys == null) {
             base--;
         }
         int events = 0;
-        for (long i = base + 1; i <= revision; i++) {
-            events += table.events(i).size();
+        for (int i = base + 1; i <= place; i++) {
+            events += revisions[i].events().size();
             if (events >= EVENTS_PER_DERIVED_TREE) {
-                table.keep(i, redo(base, i, Span.all()));
+                revisions[i].keep(redo(base, i, Span.all()));
                 base = i;
                 events = 0;
             }
         }
-        return redo(base, revision, span);
+        return redo(base, place, span);
     }
 
-    private Keyspace redo(long base, long revision, Span span) {
-        Keyspace keys = Objects.requireNonNull(table.keys(base));
-        for (long i = base + 1; i <= revision; i++) {
-            keys = keys.after(table.events(i), span);
+    private Keyspace redo(int base, int place, Span span) {
+        Keyspace keys = Objects.requireNonNull(revisions[base].keys);
+        for (int i = base + 1; i <= place; i++) {
+            keys = keys.after(revisions[i].events(), span);
         }
         return keys;
     }
@@ -238,8 +299,7 @@ public final class RevisionHistory {
      * {@link #visible} before sending it to a client.
      */
     public List<Event> eventsAt(long revision) {
-        checkRetained(revision);
-        return table.events(revision);
+        return at(revision).events();
     }
 
     /**
@@ -264,13 +324,12 @@ public final class RevisionHistory {
         return revision % WatchEventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
     }
 
-    // No locking is needed, because concurrent readers build equal indexes.
     private WatchEventIndex indexAt(long first, int count) {
-        checkRetained(first);
-        WatchEventIndex index = table.index(first);
+        Revision owner = at(first);
+        WatchEventIndex index = owner.index;
         if (index == null) {
             index = new WatchEventIndex(this, first, count);
-            table.keep(first, index);
+            owner.index = index;
         }
         return index;
     }
@@ -284,62 +343,72 @@ public final class RevisionHistory {
         return event.revision() == oldest ? event.withoutPrevious() : event;
     }
 
-    private void checkRetained(long revision) {
-        Objects.checkIndex(revision - oldest, newest - oldest + 1);
+    private Revision at(long revision) {
+        return revisions[placeOf(revision)];
+    }
+
+    private int placeOf(long revision) {
+        return start + (int) Objects.checkIndex(revision - oldest, newest - oldest + 1);
     }
 
     /**
      * Returns a new history that has one more revision than this one. This method must be called at most once per
-     * instance, because the new history writes into the table that it shares with this instance.
+     * instance, because the new history writes into the array that it shares with this instance.
      */
     public RevisionHistory append(Keyspace keys, List<Event> events) {
-        long before = table.total(newest);
-        long total = before;
+        int count = (int) (newest - oldest + 1);
+        if (start + count == revisions.length) {
+            return withNewArray().append(keys, events);
+        }
+        long added = 0;
         for (int i = 0; i < events.size(); i++) {
-            KeyValue entry = events.get(i).entry();
-            KeyValue previous = events.get(i).previous();
-            total += EVENT_OVERHEAD_BYTES
-                    + entry.key().size()
-                    + entry.value().size()
+            Event event = events.get(i);
+            KeyValue previous = event.previous();
+            added += EVENT_OVERHEAD_BYTES
+                    + event.entry().key().size()
+                    + event.entry().value().size()
                     + (previous == null ? 0 : previous.value().size());
         }
-        HeapFootprint sum = table.sum(newest).plus(HeapFootprint.ofRevision(events, newestKeys.size()));
-        RevisionTable longer = table.set(newest + 1, events, total, sum);
-        if (total / BYTES_PER_KEPT_TREE != before / BYTES_PER_KEPT_TREE) {
-            longer.keep(newest + 1, keys);
-        }
-        return new RevisionHistory(longer, first, oldest, newest + 1, compacted, keys);
+        Revision last = at(newest);
+        HeapFootprint sum = last.sum().plus(HeapFootprint.ofRevision(events, newestKeys.size()));
+        boolean keepsTree = (last.total + added) / BYTES_PER_KEPT_TREE != last.total / BYTES_PER_KEPT_TREE;
+        revisions[start + count] = new Revision(keepsTree ? keys : null, events, last.total + added, sum);
+        return new RevisionHistory(revisions, first, start, oldest, newest + 1, compacted, keys);
     }
 
     /** Returns a history without the revisions before the given one. */
     RevisionHistory compact(long revision) {
-        checkRetained(revision);
-        // The shared table still references the dropped revisions. To free them, move the retained revisions to a new
-        // table once the dropped ones use more than 1/8 as much heap as the retained ones. The threshold is 1/16 if the
-        // new oldest revision already has its key tree. Moving is cheaper then, because that tree need not be rebuilt.
-        long kept = after(revision).atMost();
-        long allowed = table.keys(revision) == null ? kept / 8 : kept / 16;
-        if (footprint().atMost() - kept <= allowed || revision == table.first()) {
-            return new RevisionHistory(table, first, revision, newest, true, newestKeys);
-        }
-        // Remove the keys' previous values from the events of the oldest revision. Clients never see those values, and
-        // they may take as much memory as the whole store.
-        List<Event> events =
-                table.events(revision).stream().map(Event::withoutPrevious).toList();
-        Keyspace keys = keysAt(revision);
-        RevisionTable rest =
-                table.slice(revision, newest).set(revision, events, table.total(revision), table.sum(revision));
-        rest.keep(revision, keys);
-        newestKeys.releaseOtherVersions();
-        return new RevisionHistory(rest, footprintOf(events), revision, newest, true, newestKeys);
+        RevisionHistory rest =
+                new RevisionHistory(revisions, first, placeOf(revision), revision, newest, true, newestKeys);
+        // The shared array still references the dropped revisions. To free them, copy the retained revisions to a new
+        // array once the dropped ones use more than 1/8 as much heap as the retained ones. The threshold is 1/16 if the
+        // new oldest revision already has its key tree. Copying is cheaper then, because that tree need not be rebuilt.
+        long kept = rest.compactable().atMost();
+        long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
+        return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;
     }
 
     /** Returns a history from which the oldest revisions are dropped until the rest take at most {@code maxBytes}. */
     RevisionHistory limitedTo(long maxBytes) {
         long revision = oldest;
-        while (bytesAfter(revision) > maxBytes) {
+        while (at(newest).total - at(revision).total > maxBytes) {
             revision++;
         }
         return revision == oldest ? this : compact(revision);
+    }
+
+    private RevisionHistory withNewArray() {
+        int count = (int) (newest - oldest + 1);
+        Revision[] copy = new Revision[count + count / 2 + 16];
+        System.arraycopy(revisions, start, copy, 0, count);
+        if (start == 0) {
+            return new RevisionHistory(copy, first, 0, oldest, newest, compacted, newestKeys);
+        }
+        // Remove the keys' previous values from the events of the oldest revision. Clients never see those values, and
+        // they may take as much memory as the whole store.
+        List<Event> events =
+                copy[0].events().stream().map(Event::withoutPrevious).toList();
+        copy[0] = new Revision(keysAt(oldest), events, copy[0].total, copy[0].sum());
+        return new RevisionHistory(copy, footprintOf(events), 0, oldest, newest, compacted, newestKeys);
     }
 }

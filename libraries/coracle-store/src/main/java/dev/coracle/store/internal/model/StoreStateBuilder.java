@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
@@ -133,7 +132,8 @@ final class StoreStateBuilder {
         if (put.lease() != 0 && !leases.containsKey(put.lease())) {
             throw StoreState.leaseNotFound(put.lease());
         }
-        KeyValue old = keys.get(put.key());
+        long path = keys.pathOf(put.key());
+        KeyValue old = keys.at(path);
         if (old == null && (put.keepValue() || put.keepLease())) {
             throw new StoreException(
                     StoreException.Kind.KEY_NOT_FOUND,
@@ -147,12 +147,13 @@ final class StoreStateBuilder {
                 put.key(),
                 old != null && put.keepValue() ? old.value() : put.value(),
                 old != null && put.keepLease() ? old.lease() : lease,
-                old);
+                path);
         return new Result.Put(revision(), old != null && put.returnsPrevious() ? reader.returned(old) : null);
     }
 
     private Result.Add add(Op.Add add) {
-        KeyValue old = keys.get(add.key());
+        long path = keys.pathOf(add.key());
+        KeyValue old = keys.at(path);
         long sum;
         try {
             sum = Math.addExact(old == null ? 0 : CounterValueParser.parse(old), add.delta());
@@ -162,7 +163,7 @@ final class StoreStateBuilder {
                     "delta: " + add.delta() + " would take " + LockAndMapKeyNaming.quote(add.key())
                             + " beyond the range of a long");
         }
-        set(add.key(), ByteString.copyFromUtf8(Long.toString(sum)), old == null ? 0 : old.lease(), old);
+        set(add.key(), ByteString.copyFromUtf8(Long.toString(sum)), old == null ? 0 : old.lease(), path);
         return new Result.Add(revision(), sum);
     }
 
@@ -178,24 +179,27 @@ final class StoreStateBuilder {
         return new Result.Delete(revision(), found.size(), previous);
     }
 
-    private void set(ByteString key, ByteString value, long lease, @Nullable KeyValue old) {
+    private void set(ByteString key, ByteString value, long lease, long path) {
         long next = before.revision() + 1;
-        record(new Event(
-                old == null
-                        ? new KeyValue(key, value, next, next, 1, lease)
-                        : new KeyValue(old.key(), value, old.createRevision(), next, old.version() + 1, lease),
-                old));
+        KeyValue old = keys.at(path);
+        KeyValue entry = old == null
+                ? new KeyValue(key, value, next, next, 1, lease)
+                : new KeyValue(old.key(), value, old.createRevision(), next, old.version() + 1, lease);
+        Event event = new Event(entry, old);
+        keys = old == null ? keys.after(event) : keys.overwrite(path, entry);
+        record(event);
     }
 
     private void remove(KeyValue old) {
-        record(new Event(new KeyValue(old.key(), ByteString.EMPTY, 0, before.revision() + 1, 0, 0), old));
+        Event event = new Event(new KeyValue(old.key(), ByteString.EMPTY, 0, before.revision() + 1, 0, 0), old);
+        keys = keys.after(event);
+        record(event);
     }
 
     private void record(Event event) {
         KeyValue entry = event.entry();
         KeyValue old = event.previous();
         events = plus(events, event);
-        keys = keys.after(event);
         long oldLease = old == null ? 0 : old.lease();
         if (old == null
                 || event.isDeletion()

@@ -119,7 +119,9 @@ public final class StoreSnapshotFormat {
         void writeBytes(ByteString bytes) throws IOException {
             writeInt(bytes.size());
             for (int from = 0; from < bytes.size(); from += BUFFER_BYTES) {
-                ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + BUFFER_BYTES));
+                ByteString piece = bytes.size() <= BUFFER_BYTES
+                        ? bytes
+                        : bytes.substring(from, Math.min(bytes.size(), from + BUFFER_BYTES));
                 piece.copyTo(room(piece.size()));
             }
         }
