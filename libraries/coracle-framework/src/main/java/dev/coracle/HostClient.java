@@ -633,7 +633,7 @@ public final class HostClient implements AutoCloseable {
      *     no host responds or a transfer fails
      */
     public CompletableFuture<Integer> balanceLeaders() {
-        return calls.balanceLeaders();
+        return placement.balanceLeaders();
     }
 
     /**

@@ -8,7 +8,7 @@ import dev.coracle.StateMachine.PinnedState;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.hosts.client.HostRpcs;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -156,8 +156,10 @@ class BackupDuringChangesTest {
         try (Caller caller = World.real().networks().caller(null)) {
             caller.call(
                             hosts.address(1),
-                            CallKind.GROUP_CUT.number(),
-                            new ConsistentBackupRequest(ConsistentBackupRequest.Step.HOLD, 7, "", 0).encode(),
+                            HostRpcs.GROUP_CUT.number(),
+                            HostRpcs.GROUP_CUT
+                                    .request()
+                                    .encode(new ConsistentBackupRequest(ConsistentBackupRequest.Step.HOLD, 7, "", 0)),
                             PATIENCE)
                     .join();
         }

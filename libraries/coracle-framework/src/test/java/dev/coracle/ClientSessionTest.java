@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.internal.assembly.member.Engines;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.command.OpenSessionTask;
+import dev.coracle.internal.requests.command.ProposeInSessionTask;
+import dev.coracle.internal.requests.command.ProposeTask;
 import dev.coracle.internal.state.machine.ClientSessionTable;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
@@ -72,13 +74,13 @@ class ClientSessionTest {
         Raft<String, Long, Journal> follower = follower(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
         AtomicInteger losses = new AtomicInteger(3);
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number() && losses.getAndDecrement() > 0;
+        network.losesAnswer = kind -> kind == ProposeInSessionTask.RPC.number() && losses.getAndDecrement() > 0;
         assertThat(session.propose("one").join()).isEqualTo(2);
         assertThat(losses.get()).isNegative();
         assertThat(session.propose("two").join()).isEqualTo(3);
         assertThat(lines(follower)).containsExactly("zero", "one", "two");
         // Without a session nobody may try again.
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE.number();
+        network.losesAnswer = kind -> kind == ProposeTask.RPC.number();
         assertThat(failure(() -> follower.propose("three").join()).certainty())
                 .isEqualTo(RaftException.Certainty.UNKNOWN);
     }
@@ -89,7 +91,7 @@ class ClientSessionTest {
         rafts.get(0).propose("zero").join();
         Raft<String, Long, Journal> follower = follower(rafts);
         AtomicInteger losses = new AtomicInteger(2);
-        network.losesAnswer = kind -> kind == CallKind.OPEN_SESSION.number() && losses.getAndDecrement() > 0;
+        network.losesAnswer = kind -> kind == OpenSessionTask.RPC.number() && losses.getAndDecrement() > 0;
         assertThat(follower.openSession().join().propose("one").join()).isEqualTo(2);
     }
 
@@ -101,7 +103,7 @@ class ClientSessionTest {
         SplittableRandom random = new SplittableRandom(seed);
         network.losesAnswer = kind -> {
             synchronized (random) {
-                return kind == CallKind.PROPOSE_IN_SESSION.number() && random.nextInt(4) == 0;
+                return kind == ProposeInSessionTask.RPC.number() && random.nextInt(4) == 0;
             }
         };
         List<ClientSession<String, Long>> sessions = new ArrayList<>();
@@ -215,7 +217,7 @@ class ClientSessionTest {
         rafts.get(0).propose("zero").join();
         Raft<String, Long, Journal> follower = follower(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number();
+        network.losesAnswer = kind -> kind == ProposeInSessionTask.RPC.number();
         long number = session.nextSequence();
         RaftException unknown =
                 failure(() -> session.propose("one", Duration.ofMillis(500)).join());
@@ -232,7 +234,7 @@ class ClientSessionTest {
         Raft<String, Long, Journal> follower = follower(rafts);
         Raft<String, Long, Journal> leader = Cluster.leaderOf(rafts);
         ClientSession<String, Long> session = follower.openSession().join();
-        network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number();
+        network.losesAnswer = kind -> kind == ProposeInSessionTask.RPC.number();
         CompletableFuture<Long> proposal = session.propose("one", Duration.ofSeconds(3));
         Await.until("it is applied", () -> lines(leader).contains("one"));
         // Without a word, or its successor would find a majority for as long as it takes to close.

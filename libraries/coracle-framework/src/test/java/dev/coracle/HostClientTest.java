@@ -11,12 +11,17 @@ import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.Network;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.client.GroupLocations;
+import dev.coracle.internal.hosts.client.HostRpcs;
+import dev.coracle.internal.management.membership.AnnounceAddressTask;
+import dev.coracle.internal.management.membership.JoinTask;
+import dev.coracle.internal.management.membership.TransferLeadershipTask;
+import dev.coracle.internal.management.status.MemberStatusRpc;
 import dev.coracle.internal.requests.command.ProposeTask;
 import dev.coracle.internal.requests.command.QueryTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.LeaderTaskSender;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.FollowerTerm;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -131,7 +136,7 @@ class HostClientTest {
         Set<String> cut = ConcurrentHashMap.newKeySet();
         List<byte[]> queries = new CopyOnWriteArrayList<>();
         HostClient client = openWith((address, kind, request) -> {
-            if (kind == CallKind.QUERY.number()) {
+            if (kind == QueryTask.QUERY.number()) {
                 queries.add(request);
             }
             return cut.contains(address) ? new CallException(CallException.Kind.UNREACHABLE, false, "cut off") : null;
@@ -225,8 +230,7 @@ class HostClientTest {
         assertThatThrownBy(
                         LeaderTaskSender.send(kindless, 0, host.raftAddress(), command, true, PATIENCE.toNanos())::join)
                 .hasMessageContaining("Use a HostClient");
-        QueryTask<Long> query =
-                new QueryTask<>(new byte[] {1}, Codec.int64(), null, false).sentBy(new FollowerTerm(2, 1));
+        QueryTask<Long> query = new QueryTask<>(new byte[] {1}, Codec.int64(), null, false).sentBy(2, 1);
         assertThatThrownBy(
                         LeaderTaskSender.send(kindless, 0, host.raftAddress(), query, false, PATIENCE.toNanos())::join)
                 .hasMessageContaining("Use a HostClient");
@@ -281,10 +285,12 @@ class HostClientTest {
         RaftHost later = hosts.start(
                 2, hosts.alone(2).join(hosts.address(1)).group("orders", SUM).group("new", other));
         Caller caller = open(World.real().networks().caller(null));
-        byte[] request = GroupLocations.request(List.of("new"));
+        byte[] request = HostRpcs.LOCATE.request().encode(List.of("new"));
 
-        assertThat(GroupLocations.decode(caller.call(later.raftAddress(), CallKind.LOCATE.number(), request, PATIENCE)
-                        .join()))
+        assertThat(HostRpcs.LOCATE
+                        .response()
+                        .decode(caller.call(later.raftAddress(), HostRpcs.LOCATE.number(), request, PATIENCE)
+                                .join()))
                 .isEqualTo(new GroupLocations(List.of(), false));
     }
 
@@ -333,8 +339,12 @@ class HostClientTest {
         }
         Caller caller = open(World.real().networks().caller(credentials));
         long group = host.status("orders").orElseThrow().clusterId();
-        for (CallKind kind :
-                List.of(CallKind.STATUS, CallKind.SNAPSHOT, CallKind.TRANSFER, CallKind.JOIN, CallKind.ANNOUNCE)) {
+        for (Rpc<?, ?> kind : List.of(
+                MemberStatusRpc.RPC,
+                MemberRpcs.SNAPSHOT,
+                TransferLeadershipTask.RPC,
+                JoinTask.RPC,
+                AnnounceAddressTask.RPC)) {
             assertThatThrownBy(caller.call(group, host.raftAddress(), kind.number(), new byte[0], PATIENCE)::join)
                     .hasMessageContaining("the certificate");
         }

@@ -2,12 +2,12 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.client.GroupLocations;
+import dev.coracle.internal.hosts.client.HostRpcs;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.management.status.ReplicaReport;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
@@ -39,9 +39,8 @@ class HostRepliesTest {
     @Test
     void aLookup() throws MalformedException {
         List<String> names = List.of("a", "c/1");
-        assertThat(HEX.formatHex(GroupLocations.request(names))).isEqualTo(REQUEST);
-        assertThat(GroupLocations.readRequest(new ByteReader(HEX.parseHex(REQUEST))))
-                .isEqualTo(names);
+        assertThat(HEX.formatHex(HostRpcs.LOCATE.request().encode(names))).isEqualTo(REQUEST);
+        assertThat(HostRpcs.LOCATE.request().decode(HEX.parseHex(REQUEST))).isEqualTo(names);
 
         GroupMetadata group = new GroupMetadata(
                 5,
@@ -52,8 +51,9 @@ class HostRepliesTest {
                 0,
                 List.of(new ReplicaMetadata(2, 9, false)));
         GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(group, 2, 4)), true);
-        assertThat(HEX.formatHex(locations.encode())).isEqualTo(LOCATIONS);
-        assertThat(GroupLocations.decode(HEX.parseHex(LOCATIONS + "ff"))).isEqualTo(locations);
+        assertThat(HEX.formatHex(HostRpcs.LOCATE.response().encode(locations))).isEqualTo(LOCATIONS);
+        assertThat(HostRpcs.LOCATE.response().decode(HEX.parseHex(LOCATIONS + "ff")))
+                .isEqualTo(locations);
     }
 
     @Test
@@ -79,8 +79,9 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusRpc.encode(content))).isEqualTo(STATUS + "00000000");
-        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS + "00000000ff"))).isEqualTo(content);
+        assertThat(HEX.formatHex(HostStatusRpc.RPC.response().encode(content))).isEqualTo(STATUS + "00000000");
+        assertThat(HostStatusRpc.RPC.response().decode(HEX.parseHex(STATUS + "00000000ff")))
+                .isEqualTo(content);
     }
 
     @Test
@@ -96,10 +97,12 @@ class HostRepliesTest {
 
     @Test
     void damagedBytesGiveAValueOrARefusal() {
-        mutate(REQUEST, bytes -> GroupLocations.readRequest(new ByteReader(bytes)));
-        mutate(LOCATIONS, GroupLocations::decode);
-        mutate(STATUS + "00000000", HostStatusRpc::decode);
-        mutate(STATUS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002", HostStatusRpc::decode);
+        mutate(REQUEST, HostRpcs.LOCATE.request()::decode);
+        mutate(LOCATIONS, HostRpcs.LOCATE.response()::decode);
+        mutate(STATUS + "00000000", HostStatusRpc.RPC.response()::decode);
+        mutate(
+                STATUS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002",
+                HostStatusRpc.RPC.response()::decode);
     }
 
     private static void mutate(String sound, RpcClientUtils.Decoder<?> decoder) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.foundation.world.Network;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.effects.DeliverMessagesTask;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ class LostReceiptsTest {
                         throw e.getCause();
                     }
                     if (result instanceof CompletableFuture
-                            && Arrays.asList(arguments).contains(CallKind.DELIVER.number())) {
+                            && Arrays.asList(arguments).contains(DeliverMessagesTask.RPC.number())) {
                         return new CompletableFuture<byte[]>();
                     }
                     return result instanceof Network network ? losingReceipts(Network.class, network) : result;

@@ -7,6 +7,7 @@ import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.management.membership.JoinClusterResponse;
+import dev.coracle.internal.management.membership.ReserveMemberIdTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.version.MemberVersionRpc;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
@@ -118,12 +119,14 @@ class MutatedEncodingsTest {
         Mutations mutations = new Mutations("calls", SEED);
         mutate(
                 mutations,
-                new MemberVersionRpc.Answer(new CompatibilityVersion(3, 2), "is busy").encode(),
+                MemberVersionRpc.RPC
+                        .response()
+                        .encode(new MemberVersionRpc.Answer(new CompatibilityVersion(3, 2), "is busy")),
                 ROUNDS,
-                MemberVersionRpc.Answer::decode);
+                MemberVersionRpc.RPC.response()::decode);
         ByteWriter ticket = new ByteWriter();
-        new JoinClusterResponse(0x77, 3, 1, peers(), "store").write(ticket);
-        mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinClusterResponse.read(new ByteReader(bytes)));
+        ReserveMemberIdTask.RPC.response().write(new JoinClusterResponse(0x77, 3, 1, peers(), "store"), ticket);
+        mutate(mutations, ticket.toByteArray(), ROUNDS, ReserveMemberIdTask.RPC.response()::decode);
         mutate(
                 mutations,
                 LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")),

@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -70,10 +69,12 @@ class RaftClientTest {
     @Test
     void aCallThatIsMeantForAnotherMemberIsNotAnswered() {
         Member impostor = Member.voter(cluster.leader().id(), cluster.follower().raftAddress());
-        byte[] request = RpcClientUtils.awaitAppliedRequest(impostor.id(), 0, Cluster.PATIENCE.toNanos());
+        byte[] request = MemberRpcs.AWAIT_APPLIED
+                .request()
+                .encode(MemberRpcs.AwaitApplied.at(impostor.id(), 0, Cluster.PATIENCE.toNanos()));
         try (Caller caller = World.real().networks().caller(null)) {
             assertThatThrownBy(caller.call(
-                            impostor.address(), CallKind.AWAIT_APPLIED.number(), request, Cluster.PATIENCE)::join)
+                            impostor.address(), MemberRpcs.AWAIT_APPLIED.number(), request, Cluster.PATIENCE)::join)
                     .hasMessageContaining("listens there");
         }
     }

@@ -9,7 +9,6 @@ import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.membership.ReserveMemberIdTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
-import dev.coracle.internal.requests.rpc.CallKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -106,7 +105,7 @@ class StartModeTest {
         try (Caller caller = World.real().networks().caller(null)) {
             byte[] request = LeaderTaskCodec.request(
                     new ReserveMemberIdTask("default", "127.0.0.1:9", 7), true, Cluster.PATIENCE.toNanos());
-            byte[] reply = caller.call(listen, CallKind.JOIN_TICKET.number(), request, Cluster.PATIENCE)
+            byte[] reply = caller.call(listen, ReserveMemberIdTask.RPC.number(), request, Cluster.PATIENCE)
                     .join();
             assertThat(LeaderTaskCodec.readFailure(new ByteReader(reply))).isNull();
         }

@@ -12,7 +12,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.management.status.MemberStatusRpc;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -108,7 +108,7 @@ class TlsConnectionsTest {
 
     /** Sends one request without retries. Returns why it failed, or nothing. */
     private static String failure(Caller caller, Raft<?, ?, ?> raft) {
-        return RpcClientUtils.send(caller, 0, raft.raftAddress(), CallKind.STATUS, new byte[0], Cluster.PATIENCE)
+        return RpcClientUtils.send(caller, 0, raft.raftAddress(), MemberStatusRpc.RPC, new byte[0], Cluster.PATIENCE)
                 .handle((reply, error) -> error == null ? "" : RpcClientUtils.text(error))
                 .join();
     }
@@ -164,7 +164,12 @@ class TlsConnectionsTest {
         DataInputStream in;
         try (Caller caller = World.real().networks().caller(tls("member").channel())) {
             var unused = RpcClientUtils.send(
-                    caller, 0, "127.0.0.1:" + server.getLocalPort(), CallKind.STATUS, new byte[0], Cluster.PATIENCE);
+                    caller,
+                    0,
+                    "127.0.0.1:" + server.getLocalPort(),
+                    MemberStatusRpc.RPC,
+                    new byte[0],
+                    Cluster.PATIENCE);
             in = new DataInputStream(open(server.accept()).getInputStream());
             // The record with the ClientHello.
             in.skipNBytes(3);
@@ -225,7 +230,7 @@ class TlsConnectionsTest {
                 caller(own.channel()),
                 0,
                 "127.0.0.1:" + server.getLocalPort(),
-                CallKind.STATUS,
+                MemberStatusRpc.RPC,
                 new byte[0],
                 Cluster.PATIENCE);
         SSLSocket socket = (SSLSocket) open(server.accept());

@@ -30,18 +30,19 @@ import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
+import dev.coracle.internal.management.backup.BackupSender;
 import dev.coracle.internal.management.status.HostedGroupsStatus;
 import dev.coracle.internal.requests.local.DeferredNetworkReference;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MemberLifecycle;
 import dev.coracle.internal.requests.local.MemberStores;
 import dev.coracle.internal.requests.retry.MembershipChangePolicy;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.wal.WalOptions;
 import dev.coracle.wal.shared.HostStorage;
 import dev.coracle.wal.shared.SharedLogOptions;
@@ -258,10 +259,10 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
     }
 
     @Override
-    public CallHandler calls(CallHandler root) {
+    public void addRpcs(RpcTable table, BackupSender backups) {
         Parts host = parts();
         DeferredRaftNodeReference node = host.root().node();
-        HostRpcDispatcher table = new HostRpcDispatcher(root);
+
         new ReplicaManagementRpcHandler(
                         catalogue::state,
                         node,
@@ -271,14 +272,13 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                         host.placement().balancer(),
                         world.clock())
                 .addTo(table);
-        new GroupAdminCallHandler(node.id(), host.admin(), world.clock()).addTo(table);
+        new GroupAdminCallHandler(host.admin(), world.clock()).addTo(table);
         new PlacementCallHandler(
                         host.placement().mover(),
                         host.placement().requests(),
                         host.placement().survey())
                 .addTo(table);
         new GroupBackupCallHandler(node, catalogue, host.cuts(), world.clock()).addTo(table);
-        return table;
     }
 
     @Override

@@ -4,12 +4,13 @@ import dev.coracle.internal.assembly.member.RaftMemberComponents;
 import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.client.GroupLocations;
+import dev.coracle.internal.hosts.client.HostRpcs;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -19,63 +20,43 @@ import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.management.status.ReplicaReport;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
+import dev.coracle.internal.requests.rpc.RpcResponder;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
-import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Handles the calls that locate groups, report on replicas, restart replicas and balance leaders. Thread-safe. */
-final class ReplicaManagementRpcHandler {
+record ReplicaManagementRpcHandler(
+        Supplier<GroupCatalogueState> catalogue,
+        DeferredRaftNodeReference root,
+        MembershipAndLeaderTracker hosts,
+        LocalReplicaRegistry replicas,
+        ReplicaStatusCollector reports,
+        LeaderBalancer balancer,
+        Clock clock) {
     /**
      * How long a lookup waits for a linearizable read of the catalogue, before it responds with the groups that this
      * host knows.
      */
     private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private static final long MAX_BALANCE_NANOS = TimeUnit.HOURS.toNanos(1);
-
     /** How long a status request waits for a replica's Raft node. */
     private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Supplier<GroupCatalogueState> catalogue;
-    private final DeferredRaftNodeReference root;
-    private final MembershipAndLeaderTracker hosts;
-    private final LocalReplicaRegistry replicas;
-    private final ReplicaStatusCollector reports;
-    private final LeaderBalancer balancer;
-    private final Clock clock;
-
-    ReplicaManagementRpcHandler(
-            Supplier<GroupCatalogueState> catalogue,
-            DeferredRaftNodeReference root,
-            MembershipAndLeaderTracker hosts,
-            LocalReplicaRegistry replicas,
-            ReplicaStatusCollector reports,
-            LeaderBalancer balancer,
-            Clock clock) {
-        this.catalogue = catalogue;
-        this.root = root;
-        this.hosts = hosts;
-        this.replicas = replicas;
-        this.reports = reports;
-        this.balancer = balancer;
-        this.clock = clock;
+    void addTo(RpcTable table) {
+        table.on(HostRpcs.LOCATE, this::locate);
+        table.on(HostStatusRpc.RPC, (none, responder) -> status(responder));
+        table.on(HostRpcs.BALANCE_LEADERS, this::balanceLeaders);
+        table.on(HostRpcs.RESTART_REPLICA, this::restart);
     }
 
-    void addTo(HostRpcDispatcher table) {
-        table.on(CallKind.LOCATE, (in, responder) -> locate(GroupLocations.readRequest(in), responder));
-        table.on(CallKind.HOST_STATUS, (in, responder) -> status(responder));
-        table.on(CallKind.BALANCE_LEADERS, this::balanceLeaders);
-        table.on(CallKind.RESTART_REPLICA, this::restart);
-    }
-
-    private void locate(List<String> names, Responder responder) {
+    private void locate(List<String> names, RpcResponder<GroupLocations> responder) {
         List<GroupLocations.Location> found = find(names);
         RaftNode node = root.get();
         // Respond from the local catalogue if it has all the groups, and none of them was created at run time. A group
@@ -83,15 +64,15 @@ final class ReplicaManagementRpcHandler {
         if (node == null
                 || (found.size() == names.size()
                         && found.stream().noneMatch(each -> each.metadata().created()))) {
-            responder.answer(new GroupLocations(found, false).encode());
+            responder.answer(new GroupLocations(found, false));
             return;
         }
         // Read linearizably, because this host's catalogue may be stale.
         node.read(
                 clock.nanoTime() + CONFIRM_NANOS,
                 ReplyCallbackFactory.of(
-                        index -> responder.answer(confirmed(names).encode()),
-                        failure -> responder.answer(new GroupLocations(found, false).encode())));
+                        index -> responder.answer(confirmed(names)),
+                        failure -> responder.answer(new GroupLocations(found, false))));
     }
 
     private GroupLocations confirmed(List<String> names) {
@@ -131,38 +112,33 @@ final class ReplicaManagementRpcHandler {
         return running == null ? 0 : MemberIds.hostOf(running.node().leader());
     }
 
-    private void status(Responder responder) {
+    private void status(RpcResponder<HostStatusRpc.Content> responder) {
         var unused = reports.ask(replicas.own(), clock.nanoTime() + STATUS_NANOS)
                 .thenAccept(samples -> {
                     List<ReplicaReport> all =
                             samples.stream().map(ReplicaStatusSample::report).toList();
-                    responder.answer(HostStatusRpc.encode(
-                            HostStatusRpc.Content.of(root.id(), hosts.members(), all, catalogue.get())));
+                    responder.answer(HostStatusRpc.Content.of(root.id(), hosts.members(), all, catalogue.get()));
                 });
     }
 
-    private void restart(ByteReader request, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager lifecycle = replicas.lifecycle(request.text("group"));
-        if (!ReceiverIdCheck.accepts(request, root.id(), responder)) {
-            return;
-        }
+    private void restart(HostRpcs.Restart request, RpcResponder<VoidResult> responder) {
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(request.group());
         if (lifecycle == null) {
             responder.refuse(MemberIds.hostNameOf(root.id()) + " knows no group of that name");
         } else {
             var unused = lifecycle
                     .restart()
-                    .thenAccept(
-                            problem -> problem.ifPresentOrElse(responder::refuse, () -> responder.answer(new byte[0])));
+                    .thenAccept(problem ->
+                            problem.ifPresentOrElse(responder::refuse, () -> responder.answer(VoidResult.DONE)));
         }
     }
 
-    private void balanceLeaders(ByteReader request, Responder responder) throws MalformedException {
-        long leftNanos = request.int64("leftNanos");
+    private void balanceLeaders(HostRpcs.Balance request, RpcResponder<Integer> responder) throws MalformedException {
+        long leftNanos = request.leftNanos();
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
-        long deadlineNanos = clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS);
-        Reply<Integer> reply = HostRpcDispatcher.answering(
-                responder, moved -> new ByteWriter().int32(moved).toByteArray());
-        if (request.hasMore() && request.bool("ownOnly")) {
+        long deadlineNanos = clock.nanoTime() + RpcTable.allowedNanos(leftNanos);
+        Reply<Integer> reply = responder.asHostReply();
+        if (Objects.equals(request.ownOnly(), true)) {
             balancer.balanceOwn(deadlineNanos, reply);
         } else {
             balancer.balance(deadlineNanos, reply);

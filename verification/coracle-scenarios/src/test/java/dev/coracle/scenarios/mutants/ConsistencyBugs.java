@@ -34,8 +34,8 @@ final class ConsistencyBugs {
                     "a client's lease query asks a majority",
                     "LEASES_SAVE_A_ROUND_TRIP",
                     "internal/requests/command/QueryTask.java",
-                    "? CallKind.LEASE_QUERY :",
-                    "? CallKind.QUERY :"),
+                    "? LEASE_QUERY :",
+                    "? QUERY :"),
             new Mutant(
                     "a replaying member serves stale reads",
                     "ONLY_SETTLED_MEMBERS_SERVE",

@@ -384,8 +384,8 @@ final class HarnessBugs {
             new Mutant(
                     "a member answers a call that is meant for another",
                     READS,
-                    "internal/requests/rpc/ReceiverIdCheck.java",
-                    "named == RawNode.NONE || named == ownId",
+                    "internal/requests/rpc/RpcTable.java",
+                    "receiver == ownId",
                     "true"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",

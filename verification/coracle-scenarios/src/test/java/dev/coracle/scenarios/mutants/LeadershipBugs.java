@@ -36,7 +36,7 @@ final class LeadershipBugs {
             new Mutant(
                     "a voter does not report its priority",
                     "PREFERRED_LEADS",
-                    "internal/assembly/member/GroupRpcDispatcher.java",
+                    "internal/assembly/member/GroupRpcHandler.java",
                     "Long.MIN_VALUE : priority",
                     "Long.MIN_VALUE : 0"),
             new Mutant(

@@ -1,6 +1,7 @@
 package dev.coracle.internal.assembly.member;
 
 import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
 import dev.coracle.Consistency;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
@@ -8,7 +9,8 @@ import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.extension.DecidingStateMachine;
+import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
+import dev.coracle.internal.foundation.records.NewerValueException;
 import dev.coracle.internal.foundation.records.NullableCodec;
 import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
@@ -34,11 +36,11 @@ import dev.coracle.internal.requests.command.StateMachineCallTask;
 import dev.coracle.internal.requests.effects.DecidingStateMachineRunner;
 import dev.coracle.internal.requests.effects.DeliverMessagesTask;
 import dev.coracle.internal.requests.effects.EffectQueryTask;
-import dev.coracle.internal.requests.effects.InterGroupMessageBatch;
 import dev.coracle.internal.requests.effects.InterGroupMessageReceiver;
 import dev.coracle.internal.requests.effects.OutboxAdminRequestHandler;
 import dev.coracle.internal.requests.effects.OutboxAdminTask;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
+import dev.coracle.internal.requests.retry.CommandSchemaGate;
 import dev.coracle.internal.requests.retry.FetchResultSchemaTask;
 import dev.coracle.internal.requests.retry.FetchSchemaTask;
 import dev.coracle.internal.requests.retry.LeaderTask;
@@ -48,9 +50,10 @@ import dev.coracle.internal.requests.retry.LongPollResponseCallback;
 import dev.coracle.internal.requests.retry.MemberToLeaderRequestRouter;
 import dev.coracle.internal.requests.retry.RequestDeadlineWatchdog;
 import dev.coracle.internal.requests.retry.SessionCommandCallback;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.FollowerTerm;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.requests.version.CommandVersionGate;
+import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
 import dev.coracle.internal.state.effects.EffectLogEntry;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.internal.state.machine.LogFormat;
@@ -59,6 +62,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,8 +71,6 @@ import org.jspecify.annotations.Nullable;
  * refuses them.
  */
 final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
-    /** The upper limit for a timeout that a caller requests. */
-    static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
      * The time limit for decoding and validating a command that its client retries automatically. A slower command is
@@ -76,6 +78,10 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
      * would retry at other members and block those connections too.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
+
+    private interface Handler<Q> {
+        void handle(long from, LeaderTaskCodec.Head head, Q request, Responder responder) throws MalformedException;
+    }
 
     private record SlowCheck(long deadlineNanos, Responder responder) implements RequestDeadlineWatchdog.Request {
         @Override
@@ -140,48 +146,99 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         return call != 0 ? call : queries.slowQuery();
     }
 
-    void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
-        LeaderTaskCodec.Head head = LeaderTaskCodec.Head.read(in);
-        ByteReader.require(
-                !head.ownState() || kind == CallKind.QUERY.number() || kind == CallKind.RESULT_SHAPE.number(),
-                "relayed",
-                "only the leader serves this kind of request");
-        switch (CallKind.of(kind)) {
-            case QUERY -> {
-                QueryTask<R> query = new QueryTask<>(in.rest(), settings.results, queries, false);
-                if (head.ownState()) {
-                    queryStale(query, deadlineOf(head), responder);
-                } else {
-                    perform(head, query, CommandAppendPreconditions.USUAL, responder);
-                }
+    void addTo(RpcTable table) {
+        Codec<R> results = settings.results;
+        serve(table, ProposeTask.RPC, (from, head, data, responder) -> {
+            CommandAppendPreconditions needed = check(data);
+            perform(head, new ProposeTask<>(data, needed, results), needed, responder);
+        });
+        serve(table, ProposeReturningLogIndexTask.RPC, (from, head, data, responder) -> {
+            CommandAppendPreconditions needed = check(data);
+            perform(head, new ProposeReturningLogIndexTask<>(data, needed, results), needed, responder);
+        });
+        serve(table, ProposeInSessionTask.RPC, (from, head, data, responder) -> {
+            CommandAppendPreconditions needed = checkInTime(commandInSession(data), responder);
+            if (needed != null) {
+                perform(head, new ProposeInSessionTask<>(data, needed, results), needed, responder);
             }
-            case PROPOSE -> {
-                byte[] data = in.rest();
-                CommandAppendPreconditions needed = check(data);
-                perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
+        });
+        serve(table, IdempotentProposeTask.RPC, (from, head, data, responder) -> {
+            CommandAppendPreconditions ofCommand = checkInTime(commandWithKey(data), responder);
+            if (ofCommand != null) {
+                CommandAppendPreconditions needed = ofCommand.withKey();
+                perform(head, new IdempotentProposeTask<>(data, needed, results), needed, responder);
             }
-            case PROPOSE_WITH_INDEX -> {
-                byte[] data = in.rest();
-                CommandAppendPreconditions needed = check(data);
-                perform(head, new ProposeReturningLogIndexTask<>(data, needed, settings.results), needed, responder);
+        });
+        serve(table, QueryTask.QUERY, (from, head, data, responder) -> {
+            QueryTask<R> query = new QueryTask<>(data, results, queries, false);
+            if (head.ownState()) {
+                queryStale(query, deadlineOf(head), responder);
+            } else {
+                perform(head, query, CommandAppendPreconditions.USUAL, responder);
             }
-            case PROPOSE_IN_SESSION -> {
-                byte[] data = in.rest();
-                CommandAppendPreconditions needed = checkInTime(commandInSession(data), responder);
-                if (needed != null) {
-                    perform(head, new ProposeInSessionTask<>(data, needed, settings.results), needed, responder);
-                }
+        });
+        serve(
+                table,
+                ChangeMembersTask.RPC,
+                (from, head, task, responder) ->
+                        perform(head, task.sentBy(from), CommandAppendPreconditions.USUAL, responder));
+
+        on(table, QueryTask.LEASE_QUERY, query -> new QueryTask<>(query, results, queries, false, Consistency.LEASE));
+        on(
+                table,
+                QueryTask.FOLLOWER_QUERY,
+                sent -> new QueryTask<>(sent.query(), results, queries, false, Consistency.LINEARIZABLE, sent));
+        on(table, StateMachineCallTask.CALL, call -> new StateMachineCallTask<>(call, Mode.SINGLE, results, decisions));
+        on(
+                table,
+                StateMachineCallTask.ADMINISTER,
+                call -> new StateMachineCallTask<>(call, Mode.ADMINISTRATION, results, decisions));
+        on(
+                table,
+                FetchSchemaTask.RPC,
+                flag -> flag.length > 0 ? new FetchSchemaTask(schemas.served()) : new FetchResultSchemaTask(results));
+        on(table, RaiseMinimumVersionTask.RPC, gate::taskFor);
+        on(table, DeliverMessagesTask.RPC, batch -> new DeliverMessagesTask(batch, messages));
+        on(table, OutboxAdminTask.RPC, task -> task.handledBy(effects));
+        on(table, EffectQueryTask.RPC, task -> task.answeredFrom(effects.state()));
+        on(table, ReserveMemberIdTask.RPC, task -> task);
+        on(table, JoinTask.RPC, task -> task);
+        on(table, AnnounceAddressTask.RPC, task -> task);
+        on(table, RemoveMemberTask.RPC, task -> task);
+        on(table, RemoveLostHostTask.RPC, task -> task);
+        on(table, LeaveJointConsensusTask.RPC, task -> task);
+        on(table, TransferLeadershipTask.RPC, task -> task);
+        on(table, RoleChangeTask.RPC, task -> task);
+        on(table, AwaitLeaderTask.RPC, task -> task);
+        on(table, OpenSessionTask.RPC, task -> task);
+        on(table, CloseSessionTask.RPC, task -> task);
+    }
+
+    /** Serves an RPC by performing the task for its request. */
+    private <Q> void on(RpcTable table, Rpc<Q, ?> rpc, Function<Q, LeaderTask<?>> task) {
+        serve(
+                table,
+                rpc,
+                (from, head, request, responder) ->
+                        perform(head, task.apply(request), CommandAppendPreconditions.USUAL, responder));
+    }
+
+    private <Q> void serve(RpcTable table, Rpc<Q, ?> rpc, Handler<Q> handler) {
+        boolean anyMemberServes = rpc.equals(QueryTask.QUERY) || rpc.equals(FetchSchemaTask.RPC);
+        table.onEncoded(rpc, (from, in, responder) -> {
+            LeaderTaskCodec.Head head = LeaderTaskCodec.Head.read(in);
+            ByteReader.require(
+                    !head.ownState() || anyMemberServes, "relayed", "only the leader serves this kind of request");
+            try {
+                handler.handle(from, head, rpc.request().read(in), responder);
+            } catch (CommandRefusedException e) {
+                responder.answer(LeaderTaskCodec.failure(
+                        ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+            } catch (NewerValueException e) {
+                responder.answer(LeaderTaskCodec.failure(
+                        CommandSchemaGate.refusal(MemberIds.nameOf(node.id()), e.getMessage())));
             }
-            case PROPOSE_WITH_KEY -> {
-                byte[] data = in.rest();
-                CommandAppendPreconditions ofCommand = checkInTime(commandWithKey(data), responder);
-                if (ofCommand != null) {
-                    CommandAppendPreconditions needed = ofCommand.withKey();
-                    perform(head, new IdempotentProposeTask<>(data, needed, settings.results), needed, responder);
-                }
-            }
-            default -> perform(head, task(from, kind, in), CommandAppendPreconditions.USUAL, responder);
-        }
+        });
     }
 
     /**
@@ -229,42 +286,8 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         return keyed.command();
     }
 
-    private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
-        return switch (CallKind.of(kind)) {
-            case JOIN_TICKET -> ReserveMemberIdTask.read(in);
-            case JOIN -> JoinTask.read(in);
-            case LEASE_QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LEASE);
-            case FOLLOWER_QUERY -> {
-                FollowerTerm sender = FollowerTerm.read(in);
-                yield new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LINEARIZABLE, sender);
-            }
-            case CALL_MACHINE ->
-                new StateMachineCallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
-            case ADMINISTER_MACHINE ->
-                new StateMachineCallTask<>(
-                        in.rest(), DecidingStateMachine.Mode.ADMINISTRATION, settings.results, decisions);
-            case RESULT_SHAPE ->
-                in.hasMore() ? new FetchSchemaTask(schemas.served()) : new FetchResultSchemaTask(settings.results);
-            case ANNOUNCE -> AnnounceAddressTask.read(in);
-            case REMOVE -> RemoveMemberTask.read(in);
-            case REMOVE_LOST -> RemoveLostHostTask.read(in);
-            case LEAVE_JOINT -> new LeaveJointConsensusTask();
-            case AWAIT_LEADER -> new AwaitLeaderTask();
-            case TRANSFER -> TransferLeadershipTask.read(in);
-            case CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
-            case CHANGE_ROLES -> RoleChangeTask.read(in);
-            case OPEN_SESSION -> OpenSessionTask.read(in);
-            case REQUIRE_VERSION -> gate.readTask(in);
-            case CLOSE_SESSION -> CloseSessionTask.read(in);
-            case DELIVER -> new DeliverMessagesTask(InterGroupMessageBatch.read(in), messages);
-            case EFFECTS -> OutboxAdminTask.read(in, effects);
-            case INQUIRE_EFFECTS -> EffectQueryTask.read(in, effects.state());
-            default -> throw new MalformedException("kind", kind + " is not known here");
-        };
-    }
-
     private long deadlineOf(LeaderTaskCodec.Head head) {
-        return route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
+        return route.nanoTime() + RpcTable.allowedNanos(head.leftNanos());
     }
 
     private void queryStale(QueryTask<R> task, long deadlineNanos, Responder responder) {
@@ -326,7 +349,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
                 // Tell the client whether to look for a member with a fresher state.
                 answer = new LeaderTaskCodec.Relayed(queries.followedLeader(), answer).encode();
             }
-            if (task.kind().isQuery()) {
+            if (task.rpc().isQuery()) {
                 responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
             } else {
                 responder.answer(answer);

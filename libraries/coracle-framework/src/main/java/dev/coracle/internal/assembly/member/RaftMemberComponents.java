@@ -56,6 +56,7 @@ import dev.coracle.internal.requests.route.RemoteRequestRouter;
 import dev.coracle.internal.requests.route.RequestClockAndTimeouts;
 import dev.coracle.internal.requests.rpc.MemberAttributes;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.requests.version.CommandVersionGate;
 import dev.coracle.internal.state.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.state.effects.EffectEntryApplier;
@@ -115,7 +116,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     private final BackupSource backups;
     private final LocalStateDigester digest;
 
-    private final GroupRpcDispatcher calls;
+    private final RpcTable calls;
     private final GroupStateChangeDispatcher observer;
 
     /**
@@ -247,22 +248,23 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 effects.<C, R>decisions(),
                 effects.intake,
                 effects.control());
-        calls = new GroupRpcDispatcher(
-                context.identity(),
-                node,
-                view,
-                tasks,
-                schemas.gate,
-                status,
-                snapshots,
-                digest,
-                effects.clocks,
-                effects.mismatches,
-                settings.application,
-                settings.priority,
-                settings.attributes,
-                worker,
-                timing);
+        calls = new GroupRpcHandler(
+                        context.identity(),
+                        node,
+                        view,
+                        tasks,
+                        schemas.gate,
+                        status,
+                        snapshots,
+                        digest,
+                        effects.clocks,
+                        effects.mismatches,
+                        settings.application,
+                        settings.priority,
+                        settings.attributes,
+                        worker,
+                        timing)
+                .newTable();
         RequestClockAndTimeouts sender =
                 RequestClockAndTimeouts.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
@@ -645,7 +647,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         return backups;
     }
 
-    public GroupRpcDispatcher calls() {
+    public RpcTable calls() {
         return calls;
     }
 

@@ -12,7 +12,7 @@ import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.identity.DuplicateClusterDetector;
 import dev.coracle.internal.management.identity.RemovedMemberStartupCheck.Answer;
-import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
@@ -189,7 +189,7 @@ final class DataDirectoryInitializer {
 
     private static boolean belongsTo(long clusterId, byte[] identity) {
         try {
-            return RemoteMemberIdentity.read(new ByteReader(identity)).clusterId() == clusterId;
+            return MemberRpcs.IDENTIFY.response().decode(identity).clusterId() == clusterId;
         } catch (ByteReader.MalformedException e) {
             return false;
         }

@@ -4,19 +4,14 @@ import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.backup.LastBackupTracker;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.RpcResponder;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -76,10 +71,6 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
         nextExchangeNanos = timing.nanoTime();
     }
 
-    private static byte[] encode(long millis) {
-        return new ByteWriter().int64(millis).toByteArray();
-    }
-
     @Override
     public Optional<Instant> time() {
         if (maybeBeginExchange()) {
@@ -111,13 +102,8 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
         var unused = CompletableFuture.allOf(learn(time.toEpochMilli()), exchange());
     }
 
-    /**
-     * Handles a {@code LAST_BACKUP} call. Both the request and the response are a time in milliseconds, or 0 for none.
-     * Later versions may append fields.
-     */
-    void handle(ByteReader in, Responder responder) throws MalformedException {
-        long millis = in.int64("timeMillis");
-        Runnable reply = () -> responder.answer(encode(known()));
+    void handle(long millis, RpcResponder<Long> responder) {
+        Runnable reply = () -> responder.answer(known());
         if (millis == NOW) {
             completed(reply);
         } else {
@@ -143,11 +129,8 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
         Duration timeout = Duration.ofNanos(timing.requestNanos());
         return CompletableFuture.allOf(members.get().stream()
                 .filter(member -> member.id() != directory.member().id())
-                .map(member -> RpcClientUtils.send(
-                                caller, 0, member.address(), CallKind.LAST_BACKUP, encode(known()), timeout)
-                        .thenApply(RpcClientUtils.decoding(
-                                member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
-                        .thenCompose(this::learn))
+                .map(member ->
+                        RPC.call(caller, 0, member.address(), known(), timeout).thenCompose(this::learn))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

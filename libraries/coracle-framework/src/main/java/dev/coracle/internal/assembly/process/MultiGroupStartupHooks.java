@@ -4,15 +4,16 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.assembly.member.MemberResources;
 import dev.coracle.internal.assembly.member.RaftMemberComponents;
+import dev.coracle.internal.management.backup.BackupSender;
 import dev.coracle.internal.management.membership.ReservedIdMembershipPolicy;
 import dev.coracle.internal.management.status.HostedGroupsStatus;
 import dev.coracle.internal.requests.local.DeferredNetworkReference;
 import dev.coracle.internal.requests.local.MemberStores;
 import dev.coracle.internal.requests.retry.MembershipChangePolicy;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,9 +50,9 @@ public interface MultiGroupStartupHooks {
             DeferredNetworkReference network)
             throws StartException, StorageException {}
 
-    /** Returns the handler for calls to the root group, which may wrap the given default handler. */
-    default CallHandler calls(CallHandler root) {
-        return root;
+    /** Adds the RPCs in which a host differs from a single member to the root group's table. */
+    default void addRpcs(RpcTable table, BackupSender backups) {
+        table.on(BackupSender.RPC, backups::handle);
     }
 
     /** Called once the root group's node is running, before the node joins its cluster. */

@@ -175,7 +175,9 @@ final class NewMemberInitializer {
                             + ApplicationKindCompatibility.describe(ticket.kind()) + ", but this member runs "
                             + ApplicationKindCompatibility.describe(settings.kind) + ". Correct the address");
         }
-        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers())
+        SortedMap<Long, String> peers = MemberIds.byId();
+        peers.putAll(ticket.peers());
+        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), peers)
                 .withKind(ApplicationKindCompatibility.moreSpecific(settings.kind, ticket.kind()));
     }
 

@@ -14,7 +14,7 @@ import dev.coracle.internal.management.membership.JoinClusterResponse;
 import dev.coracle.internal.management.membership.ReserveMemberIdTask;
 import dev.coracle.internal.management.raftify.RaftifyJoinClusterResponse;
 import dev.coracle.internal.requests.retry.RelayedRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
@@ -64,7 +64,8 @@ final class SeedAddressClient {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
             for (String address : settings.seedAddresses()) {
                 if (!address.equals(settings.ownAddress())) {
-                    calls.put(address, caller.call(address, CallKind.IDENTIFY.number(), new byte[0], DIALECT_TIMEOUT));
+                    calls.put(
+                            address, caller.call(address, MemberRpcs.IDENTIFY.number(), new byte[0], DIALECT_TIMEOUT));
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
@@ -139,7 +140,7 @@ final class SeedAddressClient {
     }
 
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
-        return caller.call(address, CallKind.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
+        return caller.call(address, MemberRpcs.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
                 .thenApply(reply -> new String(reply, StandardCharsets.UTF_8)
                                 .equals(ClusterIdentityFile.dialectText(Dialect.RAFT_RS))
                         ? Dialect.RAFT_RS

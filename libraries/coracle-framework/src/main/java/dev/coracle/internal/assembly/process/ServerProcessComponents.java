@@ -62,6 +62,7 @@ import dev.coracle.internal.requests.retry.LeaderTaskContext;
 import dev.coracle.internal.requests.retry.NewMemberCompatibilityCheck;
 import dev.coracle.internal.requests.retry.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.requests.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.requests.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.requests.version.MemberVersionProvider;
@@ -492,7 +493,13 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         ReplicatedState<C, R> replica = root.replica();
         CopiedDirectoryDetector copies = new CopiedDirectoryDetector(contacts, directory, lifecycle, worker, timing);
         MemberConnectionAdmission admission = new MemberConnectionAdmission(
-                node, settings, replica, directory, contacts, copies, lifecycle, world.clock());
+                node, settings, replica, directory, contacts, copies, lifecycle, root.calls(), world.clock());
+        RpcTable table = root.calls();
+        admission.serveIdentity(worker);
+        table.on(ReachabilityProbe.RPC, reachability::handle);
+        table.on(MemberVersionRpc.RPC, downgradeGuard::handle);
+        table.on(LastBackupTracker.RPC, lastBackup::handle);
+        hosting.addRpcs(table, backups);
         World.Binding binding = new World.Binding(
                 file.id(),
                 file.clusterId(),
@@ -515,16 +522,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                         lifecycle,
                         worker,
                         settings.storageObserver),
-                hosting.calls(new ProcessWideRpcDispatcher(
-                        root.calls(),
-                        admission,
-                        reachability,
-                        downgradeGuard,
-                        backups,
-                        lastBackup,
-                        worker,
-                        settings,
-                        directory)),
+                new RootGroupCallHandler(table, settings),
                 settings.isHost()
                         ? null
                         : new RaftifyGrpcRequestHandler<>(

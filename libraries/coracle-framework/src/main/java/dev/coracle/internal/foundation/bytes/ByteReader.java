@@ -96,6 +96,15 @@ public final class ByteReader {
         return List.copyOf(ids);
     }
 
+    /** Reads a byte, and returns the value at that index. */
+    public <T> T oneOf(String field, List<T> values) throws MalformedException {
+        int index = int8(field);
+        if (index >= values.size()) {
+            throw new MalformedException(field, index + " is not known here");
+        }
+        return values.get(index);
+    }
+
     /** Checks that the whole input has been consumed. */
     public void end(String field) throws MalformedException {
         if (hasMore()) {

@@ -1,10 +1,11 @@
 package dev.coracle.internal.hosts.admin;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.GroupRecovery;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
@@ -13,14 +14,15 @@ import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.catalogue.RestoreSourceReplica;
+import dev.coracle.internal.hosts.client.HostRpcs;
 import dev.coracle.internal.hosts.client.RecoverGroupResponse;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.requests.local.GroupAddressBook;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.directory.ClusterIds;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -37,6 +39,10 @@ import org.slf4j.LoggerFactory;
 
 /** Recreates a group that has lost its majority from its most up-to-date surviving replica. */
 public final class GroupRecoverer {
+    /** Asks a host about its replica of a group. */
+    public static final Rpc<HostRpcs.ReplicaRequest, ReplicaRecoveryInfo> REPLICA_FACTS = Rpc.of(
+            98, Role.MEMBER, Purpose.OPERATION, HostRpcs.REPAIR_REPLICA.request(), fieldsOf(ReplicaRecoveryInfo.class));
+
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
@@ -109,15 +115,8 @@ public final class GroupRecoverer {
             String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
             CompletableFuture<ReplicaRecoveryInfo> answer = id == host
                     ? own.factsOf(group, timeout.toNanos() / 2)
-                    : RpcClientUtils.send(
-                                    caller,
-                                    0,
-                                    address,
-                                    CallKind.REPLICA_FACTS,
-                                    ReceiverIdCheck.append(
-                                            new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
-                                    timeout)
-                            .thenApply(RpcClientUtils.decoding(address, ReplicaRecoveryInfo::decode));
+                    : REPLICA_FACTS.call(
+                            caller, 0, address, new HostRpcs.ReplicaRequest(group, timeout.toNanos() / 2, id), timeout);
             return answer.thenAccept(told -> facts.put(id, told)).exceptionally(silence -> null);
         }
 

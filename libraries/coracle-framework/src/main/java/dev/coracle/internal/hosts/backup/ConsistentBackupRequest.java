@@ -61,17 +61,11 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         PARTNERS
     }
 
-    public byte[] encode() {
-        return new ByteWriter()
-                .text(step.name())
-                .int64(backup)
-                .text(group)
-                .int64(mark)
-                .toByteArray();
+    public void write(ByteWriter out) {
+        out.text(step.name()).int64(backup).text(group).int64(mark);
     }
 
-    public static ConsistentBackupRequest decode(byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
+    public static ConsistentBackupRequest read(ByteReader in) throws MalformedException {
         String name = in.text("step");
         Step step = Stream.of(Step.values())
                 .filter(known -> known.name().equals(name))

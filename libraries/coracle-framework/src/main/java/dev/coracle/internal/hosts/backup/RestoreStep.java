@@ -3,7 +3,9 @@ package dev.coracle.internal.hosts.backup;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
 import java.util.List;
 
 /**
@@ -73,17 +75,16 @@ public enum RestoreStep {
         }
     }
 
-    /**
-     * Starts encoding a request for this step. Returns a writer that already contains the step's ordinal and the ID of
-     * the receiving host.
-     */
-    public ByteWriter to(long host) {
-        return new ByteWriter().int8(ordinal()).int64(host);
+    /** A request for one step, with the step's own encoded arguments. */
+    public record Call(RestoreStep step, Long receiver, byte[] arguments) implements AddressedRequest {
+        public static final WireFormat<Call> FORMAT = new WireFormat<>(
+                (call, out) ->
+                        out.int8(call.step.ordinal()).int64(call.receiver).rest(call.arguments),
+                in -> new Call(in.oneOf("step", List.of(values())), in.int64("receiver"), in.rest()));
     }
 
-    public static RestoreStep read(ByteReader in) throws MalformedException {
-        int number = in.int8("step");
-        ByteReader.require(number < values().length, "step", number + " is not known here");
-        return values()[number];
+    /** Returns the request for this step to the given host, or to any host if that is 0. */
+    public Call to(long host, ByteWriter arguments) {
+        return new Call(this, host, arguments.toByteArray());
     }
 }

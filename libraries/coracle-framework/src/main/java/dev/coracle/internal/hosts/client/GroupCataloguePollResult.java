@@ -1,13 +1,11 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.management.client.MemberAdminClient;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
@@ -31,12 +29,7 @@ record GroupCataloguePollResult(@Nullable GroupCatalogueState latest, boolean ma
     private static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
     private record Answer(
-            boolean runs, long applied, @Nullable GroupCatalogueState state) {
-        static Answer decode(byte[] reply) throws MalformedException {
-            ByteReader in = new ByteReader(reply);
-            return new Answer(true, in.int64("applied"), GroupCatalogueState.decode(in.bytes("catalogue")));
-        }
-    }
+            boolean runs, long applied, @Nullable GroupCatalogueState state) {}
 
     /**
      * Concurrently asks the hosts at the given addresses for their copies of the cluster's catalogue of groups. Blocks
@@ -50,8 +43,8 @@ record GroupCataloguePollResult(@Nullable GroupCatalogueState latest, boolean ma
                 host,
                 calls.run(
                         calls.timeout(),
-                        () -> calls.call(found.clusterId(), address, CallKind.KNOWN_CATALOGUE, new byte[0], limit)
-                                .thenApply(RpcClientUtils.decoding(address, Answer::decode))
+                        () -> calls.call(found.clusterId(), address, HostRpcs.KNOWN_CATALOGUE, VoidResult.DONE, limit)
+                                .thenApply(known -> new Answer(true, known.applied(), known.catalogue()))
                                 .exceptionally(error -> new Answer(
                                         RpcClientUtils.is(CallException.Kind.REFUSED, error)
                                                 && !RpcClientUtils.isOtherCluster(error),

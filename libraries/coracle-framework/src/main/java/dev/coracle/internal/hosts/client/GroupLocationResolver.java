@@ -9,7 +9,6 @@ import dev.coracle.internal.management.client.ClientClusterMembershipTracker.Mem
 import dev.coracle.internal.management.client.ClientLeaderSearch;
 import dev.coracle.internal.requests.route.MonitoredPeer;
 import dev.coracle.internal.requests.route.MonitoredPeerRegistry;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -170,9 +169,8 @@ public final class GroupLocationResolver {
         String address = host.address();
         suspects.remove(address);
         suspects.add(address);
-        byte[] request = GroupLocations.request(names);
-        return RpcClientUtils.send(caller, host.clusterId(), address, CallKind.LOCATE, request, CALL_TIMEOUT)
-                .thenApply(RpcClientUtils.decoding(address, GroupLocations::decode))
+        return HostRpcs.LOCATE
+                .call(caller, host.clusterId(), address, names, CALL_TIMEOUT)
                 .thenAcceptAsync(reply -> onReply(host, reply, names, lookups), worker::execute);
     }
 

@@ -3,7 +3,6 @@ package dev.coracle.internal.hosts.client;
 import dev.coracle.Member;
 import dev.coracle.internal.hosts.backup.BackupGroupFilter;
 import dev.coracle.internal.hosts.backup.BackupSourceClient;
-import dev.coracle.internal.hosts.backup.CatalogueRpcCodec;
 import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
 import dev.coracle.internal.hosts.backup.ConsistentBackupWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
@@ -11,8 +10,6 @@ import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.management.client.MemberAdminClient;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -104,14 +101,11 @@ public final class HostBackupDownloader {
 
     private GroupCatalogueState readConfirmed(MembersReply found) throws IOException {
         Duration timeout = calls.timeout();
-        byte[] request = CatalogueRpcCodec.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        long leftNanos = RetryingRequest.forwardedTimeout(timeout.toNanos());
         return await(
                 "reading the list of groups",
                 calls.run(
-                        timeout,
-                        () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                                .thenApply(
-                                        RpcClientUtils.decoding(found.address(), CatalogueRpcCodec::decodeResponse))));
+                        timeout, () -> calls.call(found.clusterId(), found.address(), HostRpcs.CATALOGUE, leftNanos)));
     }
 
     /**
@@ -206,7 +200,7 @@ public final class HostBackupDownloader {
         private CompletableFuture<byte[]> call(MembersReply host, ConsistentBackupRequest request) {
             return calls.run(
                     MemberAdminClient.SNAPSHOT_TIMEOUT,
-                    () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode()));
+                    () -> calls.callWhileAlive(host.clusterId(), host.address(), HostRpcs.GROUP_CUT, request));
         }
 
         @Override

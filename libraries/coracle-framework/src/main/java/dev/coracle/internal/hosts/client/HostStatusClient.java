@@ -4,12 +4,11 @@ import dev.coracle.HostStatus;
 import dev.coracle.StopCheck;
 import dev.coracle.internal.foundation.base.AddressValidator;
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.hosts.status.HostStopEvaluator;
 import dev.coracle.internal.management.client.MemberAdminClient;
 import dev.coracle.internal.management.status.SafeStopEvaluator;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.util.concurrent.CompletableFuture;
 
 /** An operator's requests that need the status of the hosts' groups. Thread-safe. */
@@ -48,9 +47,8 @@ public record HostStatusClient(MemberAdminClient calls) {
     }
 
     private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
-        return calls.callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
-                .thenApply(RpcClientUtils.decoding(address, HostStatusRpc::decode))
-                .thenApply(HostStatusRpc.Content::status)
-                .exceptionallyCompose(error -> CompletableFuture.failedFuture(MemberAdminClient.asIoException(error)));
+        return MemberAdminClient.failingWithIoException(
+                        calls.call(clusterId, address, HostStatusRpc.RPC, VoidResult.DONE))
+                .thenApply(HostStatusRpc.Content::status);
     }
 }

@@ -6,7 +6,6 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
@@ -18,8 +17,6 @@ import dev.coracle.internal.requests.effects.OutboxAdminClient;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -99,12 +96,12 @@ public final class HostedGroupAdminClient {
     // Suppresses a false warning: the null checker does not know that a Void is always null.
     @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> restart(String name, long host) {
-        byte[] request = ReceiverIdCheck.append(new ByteWriter().text(name), host);
+        var request = new HostRpcs.Restart(name, host);
         return run(
                 name,
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
                 group -> calls.callWhileAlive(
-                                group.hosts.clusterId(), group.on(host).address(), CallKind.RESTART_REPLICA, request)
+                                group.hosts.clusterId(), group.on(host).address(), HostRpcs.RESTART_REPLICA, request)
                         .handle((reply, error) -> {
                             if (error == null) {
                                 return null;
@@ -144,11 +141,11 @@ public final class HostedGroupAdminClient {
     // Suppresses a false warning: the null checker does not know that a Void is always null.
     @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> repair(String name, long host) {
-        byte[] request = ReceiverIdCheck.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
+        var request = new HostRpcs.ReplicaRequest(name, new PlacementClient(calls).leftNanos(), host);
         return run(name, calls.timeout(), group -> {
             String address = group.on(host).address();
-            return MemberAdminClient.failingWithIoException(calls.call(
-                            group.hosts.clusterId(), address, CallKind.REPAIR_REPLICA, request, calls.timeout()))
+            return MemberAdminClient.failingWithIoException(
+                            calls.call(group.hosts.clusterId(), address, HostRpcs.REPAIR_REPLICA, request))
                     .thenApply(reply -> null);
         });
     }
@@ -218,10 +215,9 @@ public final class HostedGroupAdminClient {
     }
 
     private CompletableFuture<Located> locate(String name) {
-        byte[] request = GroupLocations.request(List.of(name));
+
         return calls.find()
-                .thenCompose(hosts -> calls.callHost(hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                        .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))
+                .thenCompose(hosts -> calls.call(hosts.clusterId(), hosts.address(), HostRpcs.LOCATE, List.of(name))
                         .handle((reply, error) -> {
                             if (error != null) {
                                 throw new CompletionException(MemberAdminClient.asIoException(error));

@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.management.client.MemberAdminClient;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
@@ -37,12 +37,10 @@ final class OldReplicaShutdownWaiter {
     List<GroupLocations.Location> locate(List<String> names) throws IOException {
         List<GroupLocations.Location> found = new ArrayList<>();
         for (int first = 0; first < names.size(); first += GroupLocations.MAX_NAMES) {
-            byte[] request = GroupLocations.request(
-                    names.subList(first, Math.min(names.size(), first + GroupLocations.MAX_NAMES)));
+            List<String> request = names.subList(first, Math.min(names.size(), first + GroupLocations.MAX_NAMES));
             found.addAll(SnapshotDownloadStream.await(calls.run(
                             calls.timeout(),
-                            () -> calls.callHost(hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                                    .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))))
+                            () -> calls.call(hosts.clusterId(), hosts.address(), HostRpcs.LOCATE, request)))
                     .found());
         }
         return found;
@@ -86,19 +84,19 @@ final class OldReplicaShutdownWaiter {
      * shutting down.
      */
     private boolean maybeAwait(Member host, GroupRestorePlan restorePlan) {
-        byte[] request = RestoreStep.AWAIT
-                .to(host.id())
-                .text(restorePlan.group())
-                .int64(restorePlan.clusterId())
-                .toByteArray();
+        RestoreStep.Call request = awaitRequest(host.id(), restorePlan);
         try {
             return SnapshotDownloadStream.await(calls.run(
                     calls.timeout(),
-                    () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
+                    () -> calls.call(hosts.clusterId(), host.address(), HostRpcs.RESTORE, request)
                             .handle((reply, error) ->
                                     error == null || RpcClientUtils.is(CallException.Kind.REFUSED, error))));
         } catch (IOException silent) {
             return false;
         }
+    }
+
+    static RestoreStep.Call awaitRequest(long host, GroupRestorePlan plan) {
+        return RestoreStep.AWAIT.to(host, new ByteWriter().text(plan.group()).int64(plan.clusterId()));
     }
 }

@@ -27,7 +27,6 @@ import dev.coracle.internal.management.client.ClientClusterMembershipTracker.Mem
 import dev.coracle.internal.management.client.MemberAdminClient;
 import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
@@ -114,7 +113,8 @@ public final class OnlineRestoreClient {
             StoreRevisions revisions,
             Consumer<LastEvent> listener)
             throws IOException {
-        byte[] reply = call(0, request.write(RestoreStep.PLAN.to(0)).int64(leftNanos()));
+        byte[] reply =
+                call(RestoreStep.PLAN.to(0, request.write(new ByteWriter()).int64(leftNanos())));
         if (!(GroupCatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
             throw new IOException(hosts.address() + " has answered without a plan");
         }
@@ -158,23 +158,14 @@ public final class OnlineRestoreClient {
                                     : e.getMessage()),
                     e);
         }
-        call(
-                0,
-                RestoreStep.COMMIT
-                        .to(0)
-                        .bytes(GroupCatalogueCommand.CODEC.encode(
-                                new Found(plan.declarations(), plan.foundings(), required.application())))
-                        .int64(leftNanos()));
+        byte[] commit = GroupCatalogueCommand.CODEC.encode(
+                new Found(plan.declarations(), plan.foundings(), required.application()));
+        call(RestoreStep.COMMIT.to(0, new ByteWriter().bytes(commit).int64(leftNanos())));
         lastEvents.forEach(listener);
         replaced.awaitStops();
         for (GroupRestorePlan restorePlan : plan.foundings()) {
             try {
-                call(
-                        restorePlan.host(),
-                        RestoreStep.AWAIT
-                                .to(restorePlan.host())
-                                .text(restorePlan.group())
-                                .int64(restorePlan.clusterId()));
+                call(OldReplicaShutdownWaiter.awaitRequest(restorePlan.host(), restorePlan));
             } catch (IOException e) {
                 throw new IOException(
                         "the restore has taken effect, but \"" + restorePlan.group() + "\" does not run on "
@@ -243,7 +234,7 @@ public final class OnlineRestoreClient {
                 .traits();
         RestoreLogUploader sender = new RestoreLogUploader(restorePlan, request -> {
             renewIfDue();
-            call(restorePlan.host(), request);
+            call(request);
             List<Long> begun = keys.computeIfAbsent(restorePlan.host(), host -> new ArrayList<>());
             if (!begun.contains(restorePlan.seed().key())) {
                 begun.add(restorePlan.seed().key());
@@ -284,13 +275,10 @@ public final class OnlineRestoreClient {
 
     private void sendSchema(GroupRestorePlan plan, String type, WriterSchema schema) throws IOException {
         if (schema.hasCodecs()) {
-            call(
+            byte[] encoded = schema.withAccepted(acceptedShapes).encode();
+            call(RestoreStep.SCHEMA.to(
                     plan.host(),
-                    RestoreStep.SCHEMA
-                            .to(plan.host())
-                            .int64(plan.seed().key())
-                            .text(type)
-                            .rest(schema.withAccepted(acceptedShapes).encode()));
+                    new ByteWriter().int64(plan.seed().key()).text(type).rest(encoded)));
         }
     }
 
@@ -303,14 +291,14 @@ public final class OnlineRestoreClient {
     private void renew() throws IOException {
         renewedNanos = world.clock().nanoTime();
         for (Map.Entry<Long, List<Long>> host : keys.entrySet()) {
-            call(host.getKey(), RestoreStep.RENEW.to(host.getKey()).ids(host.getValue()));
+            call(RestoreStep.RENEW.to(host.getKey(), new ByteWriter().ids(host.getValue())));
         }
     }
 
     private void abort() {
         keys.forEach((host, begun) -> {
             try {
-                call(host, RestoreStep.ABORT.to(host).ids(begun));
+                call(RestoreStep.ABORT.to(host, new ByteWriter().ids(begun)));
             } catch (IOException e) {
                 // Ignore the error: the host discards the uploaded data automatically later.
             }
@@ -321,10 +309,9 @@ public final class OnlineRestoreClient {
         return RetryingRequest.forwardedTimeout(calls.timeout().toNanos());
     }
 
-    /**
-     * Calls the given host and waits for its response. A {@code host} of 0 selects the host that was contacted first.
-     */
-    private byte[] call(long host, ByteWriter request) throws IOException {
+    /** Sends a request and waits for its response. A receiver of 0 selects the host that was contacted first. */
+    private byte[] call(RestoreStep.Call request) throws IOException {
+        long host = request.receiver();
         String address = host == 0
                 ? hosts.address()
                 : hosts.list().members().stream()
@@ -336,7 +323,7 @@ public final class OnlineRestoreClient {
         return await(calls.run(
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
                 () -> MemberAdminClient.failingWithIoException(
-                        calls.callWhileAlive(hosts.clusterId(), address, CallKind.RESTORE, request.toByteArray()))));
+                        calls.callWhileAlive(hosts.clusterId(), address, HostRpcs.RESTORE, request))));
     }
 
     private <T> T await(CompletableFuture<T> answer) throws IOException {

@@ -24,7 +24,7 @@ final class RestoreLogUploader implements RestoredLogSummary.Snapshots, GroupBac
      * request.
      */
     interface Line {
-        void send(ByteWriter request) throws IOException;
+        void send(RestoreStep.Call request) throws IOException;
     }
 
     private final GroupRestorePlan restorePlan;
@@ -77,9 +77,8 @@ final class RestoreLogUploader implements RestoredLogSummary.Snapshots, GroupBac
     }
 
     private void send(RestoreStep step, byte[] data) throws IOException {
-        line.send(step.to(restorePlan.host())
-                .int64(restorePlan.seed().key())
-                .int32(pieces++)
-                .rest(data));
+        line.send(step.to(
+                restorePlan.host(),
+                new ByteWriter().int64(restorePlan.seed().key()).int32(pieces++).rest(data)));
     }
 }

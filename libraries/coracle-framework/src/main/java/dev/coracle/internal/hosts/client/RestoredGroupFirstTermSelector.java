@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.client;
 import dev.coracle.Member;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.hosts.backup.RestoreStep;
 import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
@@ -10,7 +11,6 @@ import dev.coracle.internal.management.backup.RestoredTerms;
 import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.management.client.MemberAdminClient;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -82,10 +82,10 @@ final class RestoredGroupFirstTermSelector {
     }
 
     private CompletableFuture<Answer> ask(Member host) {
-        byte[] request = RestoreStep.TERMS.to(host.id()).toByteArray();
+        RestoreStep.Call request = RestoreStep.TERMS.to(host.id(), new ByteWriter());
         return calls.run(
                 calls.timeout(),
-                () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
+                () -> calls.call(hosts.clusterId(), host.address(), HostRpcs.RESTORE, request)
                         .thenApply(RpcClientUtils.decoding(host.address(), this::decode)));
     }
 

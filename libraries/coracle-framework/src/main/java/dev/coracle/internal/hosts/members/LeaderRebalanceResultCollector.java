@@ -3,10 +3,8 @@ package dev.coracle.internal.hosts.members;
 import dev.coracle.internal.assembly.member.ProcessWideServices;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.hosts.client.HostRpcs;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -58,13 +56,9 @@ public final class LeaderRebalanceResultCollector {
     public void ask(ProcessWideServices root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
         long nanos = RetryingRequest.forwardedTimeout(leftNanos);
-        byte[] request = new ByteWriter()
-                .int64(RetryingRequest.forwardedTimeout(nanos))
-                .bool(true)
-                .toByteArray();
-        var unused = RpcClientUtils.send(
-                        root.caller(), 0, address, CallKind.BALANCE_LEADERS, request, Duration.ofNanos(nanos))
-                .thenApply(RpcClientUtils.decoding(address, answer -> new ByteReader(answer).int32("moved")))
+        var request = new HostRpcs.Balance(RetryingRequest.forwardedTimeout(nanos), true);
+        var unused = HostRpcs.BALANCE_LEADERS
+                .call(root.caller(), 0, address, request, Duration.ofNanos(nanos))
                 .whenComplete((count, error) -> end(
                         error == null ? count : 0,
                         error == null || RpcClientUtils.foundNoConnection(error)

@@ -10,7 +10,7 @@ import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.management.membership.MembershipChangeRunner;
 import dev.coracle.internal.management.membership.RoleChangeTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Failure;
@@ -150,9 +150,9 @@ final class MembershipPlanExecutor {
         }
         long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
         String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
-        byte[] request = RpcClientUtils.awaitAppliedRequest(
+        var request = MemberRpcs.AwaitApplied.at(
                 target.memberId(), local.node().view().commit(), nanos);
-        var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+        var unused = local.call(MemberRpcs.AWAIT_APPLIED, address, request, Duration.ofNanos(nanos))
                 .whenComplete((applied, error) -> {
                     if (error == null) {
                         next.run();

@@ -1,9 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 
 /**
  * A replica move that failed and was undone.
@@ -14,13 +11,5 @@ import dev.coracle.internal.foundation.bytes.ByteWriter;
 public record FailedReplicaMove(long group, long host, String reason, boolean recent) {
     String describe() {
         return "a recent move to " + MemberIds.hostNameOf(host) + " has failed, and will be retried later: " + reason;
-    }
-
-    void write(ByteWriter out) {
-        out.int64(group).int64(host).text(reason).bool(recent);
-    }
-
-    static FailedReplicaMove read(ByteReader in) throws MalformedException {
-        return new FailedReplicaMove(in.int64("group"), in.int64("host"), in.text("reason"), in.bool("recent"));
     }
 }

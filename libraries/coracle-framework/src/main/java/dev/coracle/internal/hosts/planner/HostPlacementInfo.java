@@ -1,8 +1,11 @@
 package dev.coracle.internal.hosts.planner;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,11 @@ public record HostPlacementInfo(
         Map<Long, String> zones,
         List<FailedReplicaMove> failures,
         Set<Long> awaitingTasks) {
+    private static final WireFormat<Map<Long, String>> ZONES =
+            WireFormat.mapOf("zones", WireFormat.int64("host"), WireFormat.text("zone"));
+    private static final WireFormat<List<FailedReplicaMove>> FAILURES =
+            WireFormat.listOf("failures", fieldsOf(FailedReplicaMove.class));
+
     public HostPlacementInfo with(Map<Long, String> knownZones, List<FailedReplicaMove> knownFailures) {
         return new HostPlacementInfo(
                 id,
@@ -54,20 +62,21 @@ public record HostPlacementInfo(
                 awaitingTasks);
     }
 
-    public byte[] encode() {
-        ByteWriter out = new ByteWriter().int64(id).text(zone).text(leaderZone).int32(types.size());
+    public void write(ByteWriter out) {
+        out.int64(id).text(zone).text(leaderZone).int32(types.size());
         new TreeMap<>(types).forEach((type, replicas) -> out.text(type).int32(replicas));
         out.text(shortage)
                 .ids(new TreeSet<>(leading))
                 .ids(new TreeSet<>(stopped))
                 .list(declarations, GroupDeclaration::write);
         figures.write(out);
-        writeZones(zones, out).list(failures, FailedReplicaMove::write);
-        return (awaitingTasks.isEmpty() ? out : out.ids(new TreeSet<>(awaitingTasks))).toByteArray();
+        FAILURES.write(failures, ZONES.write(new TreeMap<>(zones), out));
+        if (!awaitingTasks.isEmpty()) {
+            out.ids(new TreeSet<>(awaitingTasks));
+        }
     }
 
-    public static HostPlacementInfo decode(byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
+    public static HostPlacementInfo read(ByteReader in) throws MalformedException {
         long id = in.int64("id");
         String zone = in.text("zone");
         String leaderZone = in.text("leaderZone");
@@ -86,21 +95,11 @@ public record HostPlacementInfo(
                     Set.copyOf(in.ids("stopped")),
                     in.list("declarations", GroupDeclaration::read),
                     HostResourceReport.read(in),
-                    readZones(in),
-                    in.list("failures", FailedReplicaMove::read),
+                    ZONES.read(in),
+                    FAILURES.read(in),
                     in.hasMore() ? Set.copyOf(in.ids("awaitingTasks")) : Set.of());
         } catch (IllegalArgumentException e) {
             throw new MalformedException("declarations", String.valueOf(e.getMessage()));
         }
-    }
-
-    public static ByteWriter writeZones(Map<Long, String> zones, ByteWriter out) {
-        return out.list(
-                new TreeMap<>(zones).entrySet(),
-                (entry, each) -> each.int64(entry.getKey()).text(entry.getValue()));
-    }
-
-    public static Map<Long, String> readZones(ByteReader all) throws MalformedException {
-        return all.map("zones", in -> in.int64("host"), in -> in.text("zone"));
     }
 }

@@ -25,8 +25,8 @@ import dev.coracle.internal.requests.route.MonitoredPeer;
 import dev.coracle.internal.requests.route.MonitoredPeerRegistry;
 import dev.coracle.internal.requests.route.RequestDestination;
 import dev.coracle.internal.requests.route.RequestTargetMember;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
@@ -83,7 +83,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, group);
-        } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
+        } else if (task instanceof RaiseMinimumVersionTask || local.settings().service != null) {
             // Encode the task and send it to the local replica, as a remote client would. Two cases need this: a
             // REQUIRE_VERSION task gets its dependencies from the decoder, and a built-in service such as the store
             // validates commands on the receiving side.

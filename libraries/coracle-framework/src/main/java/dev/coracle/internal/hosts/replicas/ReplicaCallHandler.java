@@ -1,13 +1,14 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.assembly.member.GroupRpcDispatcher;
 import dev.coracle.internal.assembly.member.MemberHandle;
 import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.requests.command.StateMachineCallTask;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.SerializationWorkQueue;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
@@ -19,7 +20,7 @@ import java.util.function.BooleanSupplier;
  * them runs application code that may block.
  */
 public final class ReplicaCallHandler implements CallHandler {
-    private final GroupRpcDispatcher group;
+    private final RpcTable group;
     private final DeferredRaftNodeReference node;
     private final SerializationWorkQueue queue;
     private final BooleanSupplier inTransit;
@@ -31,10 +32,7 @@ public final class ReplicaCallHandler implements CallHandler {
      *     a forwarded request unknown
      */
     ReplicaCallHandler(
-            GroupRpcDispatcher group,
-            DeferredRaftNodeReference node,
-            SerializationWorkQueue queue,
-            BooleanSupplier inTransit) {
+            RpcTable group, DeferredRaftNodeReference node, SerializationWorkQueue queue, BooleanSupplier inTransit) {
         this.group = group;
         this.node = node;
         this.inTransit = inTransit;
@@ -43,18 +41,18 @@ public final class ReplicaCallHandler implements CallHandler {
 
     @Override
     public boolean isEssential(int kind) {
-        return CallKind.of(kind).isEssential();
+        return group.find(kind).isEssential();
     }
 
     @Override
     public int maxInlineBytes(int kind) {
-        CallKind call = CallKind.of(kind);
-        return call.isCommand() || call.isQuery() || call == CallKind.CALL_MACHINE ? Integer.MAX_VALUE : 0;
+        Rpc<?, ?> call = group.find(kind);
+        return call.usesCodecs() || kind == StateMachineCallTask.CALL.number() ? Integer.MAX_VALUE : 0;
     }
 
     @Override
     public void handle(long from, int kind, byte[] request, Responder responder) {
-        CallKind call = CallKind.of(kind);
+        Rpc<?, ?> call = group.find(kind);
         if (call.needsSettledReplica() && inTransit.getAsBoolean()) {
             responder.answer(LeaderTaskCodec.failure(
                     new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));

@@ -1,8 +1,5 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.raft.EntryId;
 import java.util.List;
 import java.util.stream.Stream;
@@ -50,34 +47,5 @@ public record ReplicaRecoveryInfo(
 
     public long highestTerm() {
         return Math.max(term, last.term());
-    }
-
-    public byte[] encode() {
-        return new ByteWriter()
-                .int64(clusterId)
-                .bool(mayBeDamaged)
-                .int64(term)
-                .int64(last.term())
-                .int64(last.index())
-                .ids(voters)
-                .text(doubt)
-                .int64(source)
-                .int64(commit)
-                .ids(outgoing)
-                .toByteArray();
-    }
-
-    public static ReplicaRecoveryInfo decode(byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
-        return new ReplicaRecoveryInfo(
-                in.int64("clusterId"),
-                in.bool("mayBeDamaged"),
-                in.int64("term"),
-                new EntryId(in.int64("lastTerm"), in.int64("lastIndex")),
-                in.ids("voters"),
-                in.text("doubt"),
-                in.int64("source"),
-                in.int64("commit"),
-                in.ids("outgoing"));
     }
 }

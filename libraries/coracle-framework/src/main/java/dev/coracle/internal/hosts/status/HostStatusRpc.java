@@ -1,20 +1,27 @@
 package dev.coracle.internal.hosts.status;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.management.status.ReplicaReport;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
 import dev.coracle.internal.requests.rpc.MemberList;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,11 +31,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the {@code CallKind.HOST_STATUS} RPC, and encodes and decodes its response.
+ * Requests a host's status, and encodes and decodes the response.
  *
  * <p>Later versions may add fields at the end of the response, and at the end of each group's status.
  */
 public final class HostStatusRpc {
+    public static final Rpc<VoidResult, Content> RPC = Rpc.of(
+            71,
+            Role.ADMINISTRATOR,
+            Purpose.OPERATION,
+            NOTHING,
+            new WireFormat<>(HostStatusRpc::write, HostStatusRpc::read));
+
+    private static final WireFormat<List<ReplicaReport>> REPLICAS = WireFormat.listOf(
+            "groups", new WireFormat<>(HostStatusRpc::writeReplica, HostStatusRpc::readReplica).delimited("group"));
+    private static final WireFormat<List<Assigned>> ASSIGNED = WireFormat.listOf("assigned", fieldsOf(Assigned.class));
+
     /** The states, indexed by their numbers on the wire. Only append to this list. */
     private static final List<GroupStatus.State> STATES =
             List.of(GroupStatus.State.STARTING, GroupStatus.State.RUNNING, GroupStatus.State.STOPPED);
@@ -73,29 +91,21 @@ public final class HostStatusRpc {
     /** Requests a host's status. See {@link RpcClientUtils#send} for the meaning of the cluster ID. */
     public static CompletableFuture<Content> ask(
             Caller caller, long clusterId, long host, String address, Duration timeout) {
-        return RpcClientUtils.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
-                .thenApply(RpcClientUtils.decoding(address, HostStatusRpc::decode))
+        return RPC.call(caller, clusterId, address, VoidResult.DONE, timeout)
                 .thenCompose(reply -> reply.id == host
                         ? CompletableFuture.completedFuture(reply)
                         : CompletableFuture.failedFuture(
-                                new IOException(address + ": " + ReceiverIdCheck.mistaken(reply.id))));
+                                new IOException(address + ": " + AddressedRequest.mistaken(reply.id))));
     }
 
-    public static byte[] encode(Content content) {
-        ByteWriter out = MemberList.writeMembers(content.hosts(), new ByteWriter().int64(content.id()));
-        out.int32(content.replicas().size());
-        content.replicas().forEach(replica -> out.bytes(encodeReplica(replica)));
-
-        out.int32(content.assigned().size());
-        content.assigned()
-                .forEach(group -> out.text(group.name()).int32(group.replicas()).ids(group.hosts()));
-        return out.toByteArray();
+    private static void write(Content content, ByteWriter out) {
+        MemberList.writeMembers(content.hosts, out.int64(content.id));
+        ASSIGNED.write(content.assigned, REPLICAS.write(content.replicas, out));
     }
 
-    private static byte[] encodeReplica(ReplicaReport replica) {
+    private static void writeReplica(ReplicaReport replica, ByteWriter out) {
         GroupStatus group = replica.status();
-        ByteWriter out = new ByteWriter()
-                .text(group.name())
+        out.text(group.name())
                 .text(group.type())
                 .int64(group.clusterId())
                 .int8(STATES.indexOf(group.state()))
@@ -106,33 +116,25 @@ public final class HostStatusRpc {
                 .ids(group.voters())
                 .int32(group.toleratedFailures())
                 .text(group.problem().orElse(""))
-                .int32(group.warnings().size());
-        group.warnings().forEach(out::text);
-        return out.text(group.unreadyReason())
+                .list(group.warnings(), (warning, each) -> each.text(warning))
+                .text(group.unreadyReason())
                 .ids(replica.lastVoters())
                 .ids(replica.silentHosts())
                 .int64(replica.commit())
                 .int64(replica.lastIndex())
                 .int64(group.timers())
-                .int64(group.keys())
-                .toByteArray();
+                .int64(group.keys());
     }
 
-    public static Content decode(byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
-        long id = in.int64("id");
-        List<Member> hosts = MemberList.readMembers(in);
-        List<ReplicaReport> replicas = in.list("groups", each -> readReplica(new ByteReader(each.bytes("group"))));
-        List<Assigned> assigned =
-                in.list("assigned", each -> new Assigned(each.text("name"), each.int32("replicas"), each.ids("hosts")));
-        return new Content(id, hosts, replicas, assigned);
+    private static Content read(ByteReader in) throws MalformedException {
+        return new Content(in.int64("id"), MemberList.readMembers(in), REPLICAS.read(in), ASSIGNED.read(in));
     }
 
     private static ReplicaReport readReplica(ByteReader in) throws MalformedException {
         String name = in.text("name");
         String type = in.text("type");
         long clusterId = in.int64("clusterId");
-        GroupStatus.State state = readState(in);
+        GroupStatus.State state = in.oneOf("state", STATES);
         long leader = in.int64("leader");
         long term = in.int64("term");
         long commit = in.int64("commit");
@@ -165,11 +167,5 @@ public final class HostStatusRpc {
                 timers,
                 keys);
         return new ReplicaReport(status, lastVoters, silentHosts, storedCommit, lastIndex);
-    }
-
-    private static GroupStatus.State readState(ByteReader in) throws MalformedException {
-        int number = in.int8("state");
-        ByteReader.require(number < STATES.size(), "state", number + " is not known here");
-        return STATES.get(number);
     }
 }

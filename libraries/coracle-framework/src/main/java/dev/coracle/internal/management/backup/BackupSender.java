@@ -1,15 +1,19 @@
 package dev.coracle.internal.management.backup;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
+import dev.coracle.internal.requests.rpc.RpcResponder;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.node.Clock;
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -23,6 +27,13 @@ import org.slf4j.LoggerFactory;
  * snapshot takes seconds.
  */
 public final class BackupSender implements AutoCloseable {
+    /** Starts a backup, or returns its schema or next chunk. */
+    public static final Rpc<Request, byte[]> RPC = Rpc.of(
+            17, Role.ADMINISTRATOR, Purpose.OPERATION, fieldsOf(Request.class).exact("request"), REST);
+
+    /** A request with {@link #BEGIN}, {@link #SCHEMA} or the number of a download session. */
+    public record Request(long session, long leftNanos) {}
+
     /** The session number in a client's first request, which starts a backup. */
     public static final long BEGIN = 0;
 
@@ -69,14 +80,8 @@ public final class BackupSender implements AutoCloseable {
         this.worker = worker;
     }
 
-    /**
-     * Handles a client's request to start a backup or to fetch its next chunk. The request carries {@link #BEGIN} to
-     * start a backup, and otherwise the number of the download session.
-     */
-    public void handle(ByteReader in, Responder responder) throws MalformedException {
-        long number = in.int64("session");
-        long leftNanos = in.int64("leftNanos");
-        in.end("request");
+    public void handle(Request request, RpcResponder<byte[]> responder) {
+        long number = request.session;
         if (number == SCHEMA) {
             responder.answer(backups.schema().encode());
             return;
@@ -86,13 +91,12 @@ public final class BackupSender implements AutoCloseable {
             return;
         }
         backups.open(
-                clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
-                ReplyCallbackFactory.of(
-                        opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
+                clock.nanoTime() + RpcTable.allowedNanos(request.leftNanos),
+                responder.orRefusal(opened -> begin(opened, responder)),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 
-    private synchronized void begin(BackupSource.Opened opened, Responder responder) {
+    private synchronized void begin(BackupSource.Opened opened, RpcResponder<byte[]> responder) {
         if (sessions.size() >= MAX_SESSIONS) {
             release(opened.source());
             responder.refuse(MemberIds.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
@@ -106,7 +110,7 @@ public final class BackupSender implements AutoCloseable {
                 new ByteWriter().int64(lastNumber).rest(opened.head().encode()).toByteArray());
     }
 
-    private void sendNextPiece(long number, Responder responder) {
+    private void sendNextPiece(long number, RpcResponder<byte[]> responder) {
         Session session = sessions.remove(number);
         if (session == null) {
             responder.refuse("this backup expired after a minute without a request: start it again");

@@ -1,6 +1,9 @@
 package dev.coracle.internal.management.backup;
 
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -14,6 +17,10 @@ public interface LastBackupTracker {
      * substitutes its own wall-clock time.
      */
     long NOW = -1;
+
+    /** Exchanges the time of the last backup, in milliseconds, or 0 for none. */
+    Rpc<Long, Long> RPC = Rpc.of(
+            127, Role.ADMINISTRATOR, Purpose.OPERATION, WireFormat.int64("timeMillis"), WireFormat.int64("timeMillis"));
 
     /**
      * Returns the time of the last backup that this process knows of, without blocking. The result may be stale, in
@@ -41,10 +48,5 @@ public interface LastBackupTracker {
             return false;
         }
         return !(out instanceof PrintStream printed && printed.checkError());
-    }
-
-    /** Returns the request with which a client reports that it has completed a backup. */
-    static byte[] completion() {
-        return new ByteWriter().int64(NOW).toByteArray();
     }
 }

@@ -4,14 +4,12 @@ import static dev.coracle.internal.management.backup.SnapshotDownloadStream.awai
 
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.records.WriterSchema;
 import dev.coracle.internal.management.backup.BackupHeader;
 import dev.coracle.internal.management.backup.BackupSender;
 import dev.coracle.internal.management.backup.GroupBackupFormat;
 import dev.coracle.internal.management.backup.SnapshotDownloadStream;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -46,15 +44,16 @@ public final class BackupReceiver {
     }
 
     private static CompletableFuture<Session> begin(MemberAdminClient calls, MembersReply member) {
-        byte[] request = request(BackupSender.BEGIN, MemberAdminClient.SNAPSHOT_TIMEOUT);
-        return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
+        var request = new BackupSender.Request(BackupSender.BEGIN, MemberAdminClient.SNAPSHOT_TIMEOUT.toNanos());
+        return calls.callWhileAlive(member.clusterId(), member.address(), BackupSender.RPC, request)
                 .thenApply(RpcClientUtils.decoding(member.address(), reply -> session(member, reply)));
     }
 
     /** Fetches the schema of a member's data. */
     private static CompletableFuture<WriterSchema> schemaOf(MemberAdminClient calls, Session session) {
-        byte[] request = request(BackupSender.SCHEMA, PIECE_TIMEOUT);
-        return calls.call(session.member.clusterId(), session.member.address(), CallKind.BACKUP, request, PIECE_TIMEOUT)
+        var request = new BackupSender.Request(BackupSender.SCHEMA, PIECE_TIMEOUT.toNanos());
+        return calls.call(
+                        session.member.clusterId(), session.member.address(), BackupSender.RPC, request, PIECE_TIMEOUT)
                 .thenApply(WriterSchema::decodeOrUnknown);
     }
 
@@ -63,18 +62,14 @@ public final class BackupReceiver {
         return new Session(member, in.int64("session"), BackupHeader.decode(in.rest()));
     }
 
-    private static byte[] request(long number, Duration timeout) {
-        return new ByteWriter().int64(number).int64(timeout.toNanos()).toByteArray();
-    }
-
     private static InputStream dataOf(MemberAdminClient calls, Session session) {
         MembersReply member = session.member;
-        byte[] request = request(session.number, PIECE_TIMEOUT);
+        var request = new BackupSender.Request(session.number, PIECE_TIMEOUT.toNanos());
         return new SnapshotDownloadStream(
                 session.head.dataBytes(),
                 () -> await(calls.run(
                         PIECE_TIMEOUT,
                         () -> calls.call(
-                                member.clusterId(), member.address(), CallKind.BACKUP, request, PIECE_TIMEOUT))));
+                                member.clusterId(), member.address(), BackupSender.RPC, request, PIECE_TIMEOUT))));
     }
 }

@@ -9,8 +9,6 @@ import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.future.RequestPromise;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
@@ -22,10 +20,10 @@ import dev.coracle.internal.management.verify.ClusterStateVerifier;
 import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.retry.RequestEntryPoint;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.requests.rpc.MemberAttributes;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Reply;
@@ -122,9 +120,7 @@ public final class MemberAdminClient {
         Duration limit = Collections.min(List.of(MemberStatusRpc.TIMEOUT, timeout.dividedBy(2)));
         List<CompletableFuture<Long>> responses = found.list().members().stream()
                 .map(Member::address)
-                .map(address -> call(found.clusterId(), address, CallKind.LAST_BACKUP, new byte[Long.BYTES], limit)
-                        .thenApply(
-                                RpcClientUtils.decoding(address, reply -> new ByteReader(reply).int64("timeMillis"))))
+                .map(address -> call(found.clusterId(), address, LastBackupTracker.RPC, 0L, limit))
                 .toList();
         return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
                 .handle((done, error) -> {
@@ -147,8 +143,8 @@ public final class MemberAdminClient {
     public CompletableFuture<Boolean> checkAdministrator() {
         return run(
                 timeout,
-                () -> find().thenCompose(found ->
-                                call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
+                () -> find().thenCompose(found -> RpcClientUtils.send(
+                                caller, found.clusterId(), found.address(), MemberStatusRpc.RPC, new byte[0], timeout))
                         .thenApply(status -> true)
                         .exceptionallyCompose(error -> CompletableFuture.failedFuture(roleFailure(error))));
     }
@@ -176,22 +172,6 @@ public final class MemberAdminClient {
 
     public Caller caller() {
         return caller;
-    }
-
-    /**
-     * Balances the groups' leaders across the hosts. The request goes to the host that leads the root group. That host
-     * is a voter, so it is certain to have a replica of each group that is replicated on all hosts.
-     */
-    public CompletableFuture<Integer> balanceLeaders() {
-        byte[] request = ByteWriter.bytesOf(RetryingRequest.forwardedTimeout(timeout.toNanos()));
-        return run(
-                timeout,
-                () -> find().thenCompose(found -> {
-                    String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
-                    return callHost(found.clusterId(), address, CallKind.BALANCE_LEADERS, request)
-                            .thenApply(RpcClientUtils.decoding(address, reply -> new ByteReader(reply).int32("moved")))
-                            .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
-                }));
     }
 
     public static <T> CompletableFuture<T> failingWithIoException(CompletableFuture<T> call) {
@@ -251,9 +231,8 @@ public final class MemberAdminClient {
     }
 
     private CompletableFuture<Long> takeSnapshot(long clusterId, long id, String address) {
-        byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
-        return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
-                .thenApply(RpcClientUtils.decoding(address, reply -> new ByteReader(reply).int64("index")));
+        return callWhileAlive(
+                clusterId, address, MemberRpcs.SNAPSHOT, new MemberRpcs.Timeout(SNAPSHOT_TIMEOUT.toNanos(), id));
     }
 
     /**
@@ -318,13 +297,12 @@ public final class MemberAdminClient {
     /**
      * Checks that a member is running and that its state machine is not stuck. An overloaded member passes the check.
      */
-    private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
+    private CompletableFuture<Long> probeStateMachine(MembersReply member) {
         Duration limit = timeout.dividedBy(2);
-        byte[] request =
-                RpcClientUtils.awaitAppliedRequest(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
-        return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
+        var request = MemberRpcs.AwaitApplied.at(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
+        return call(member.clusterId(), member.address(), MemberRpcs.AWAIT_APPLIED, request, limit)
                 .exceptionallyCompose(error -> RpcClientUtils.is(CallException.Kind.OVERLOADED, error)
-                        ? CompletableFuture.completedFuture(new byte[0])
+                        ? CompletableFuture.completedFuture(0L)
                         : CompletableFuture.failedFuture(error));
     }
 
@@ -360,12 +338,7 @@ public final class MemberAdminClient {
                                     .distinct()
                                     .toList(),
                             timeout.toNanos() / 3,
-                            address -> call(
-                                    cluster.id(),
-                                    address,
-                                    CallKind.LAST_BACKUP,
-                                    LastBackupTracker.completion(),
-                                    timeout))));
+                            address -> call(cluster.id(), address, LastBackupTracker.RPC, LastBackupTracker.NOW))));
         } catch (IOException e) {
             // Only log the failure. The backup is valid anyway, and the failure is expected if the members run an older
             // version that does not record backup times.
@@ -441,29 +414,29 @@ public final class MemberAdminClient {
                 .result();
     }
 
-    public CompletableFuture<byte[]> call(
-            long clusterId, String address, CallKind kind, byte[] request, Duration limit) {
-        return RpcClientUtils.send(caller, clusterId, address, kind, request, limit);
+    public <Q, R> CompletableFuture<R> call(long clusterId, String address, Rpc<Q, R> rpc, Q request, Duration limit) {
+        return rpc.call(caller, clusterId, address, request, limit);
     }
 
     /** Sends a call with the request timeout. */
-    public CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
-        return call(clusterId, address, kind, request, timeout);
+    public <Q, R> CompletableFuture<R> call(long clusterId, String address, Rpc<Q, R> rpc, Q request) {
+        return call(clusterId, address, rpc, request, timeout);
     }
 
     /**
      * Sends a call with the long timeout used for snapshots. The call fails early if the member stops responding to
      * pings.
      */
-    public CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, CallKind kind, byte[] request) {
-        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
-        CompletableFuture<byte[]> result = call.copy();
+    public <Q, R> CompletableFuture<R> callWhileAlive(long clusterId, String address, Rpc<Q, R> rpc, Q request) {
+        CompletableFuture<byte[]> call = RpcClientUtils.send(
+                caller, clusterId, address, rpc, rpc.request().encode(request), SNAPSHOT_TIMEOUT);
+        CompletableFuture<R> result = call.thenApply(RpcClientUtils.decoding(address, rpc.response()::decode));
         var unused = result.whenComplete((reply, error) -> call.cancel(false));
         watch(clusterId, address, result);
         return result;
     }
 
-    private void watch(long clusterId, String address, CompletableFuture<byte[]> result) {
+    private void watch(long clusterId, String address, CompletableFuture<?> result) {
         worker.schedule(
                 () -> {
                     if (result.isDone()) {

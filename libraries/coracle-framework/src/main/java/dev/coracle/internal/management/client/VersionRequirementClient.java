@@ -7,7 +7,7 @@ import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
 import dev.coracle.node.Failure;
@@ -63,14 +63,12 @@ public record VersionRequirementClient(PendingRequestTracker requests, MemberAdm
                 .thenApply(done -> VoidResult.DONE);
     }
 
-    private CompletableFuture<byte[]> awaitApplied(long clusterId, MemberReport report, long index) {
+    private CompletableFuture<Long> awaitApplied(long clusterId, MemberReport report, long index) {
         Member host = report.member();
         Duration timeout = calls.timeout();
-        byte[] request = RpcClientUtils.awaitAppliedRequest(
-                host.id(), index, RetryingRequest.forwardedTimeout(timeout.toNanos()));
-        CompletableFuture<byte[]> applied =
-                calls.call(clusterId, host.address(), CallKind.AWAIT_APPLIED, request, timeout);
+        var request = MemberRpcs.AwaitApplied.at(host.id(), index, RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        CompletableFuture<Long> applied = calls.call(clusterId, host.address(), MemberRpcs.AWAIT_APPLIED, request);
         // Repeating an earlier requirement must succeed while a host is down.
-        return report.silence().isEmpty() ? applied : applied.exceptionally(error -> new byte[0]);
+        return report.silence().isEmpty() ? applied : applied.exceptionally(error -> 0L);
     }
 }

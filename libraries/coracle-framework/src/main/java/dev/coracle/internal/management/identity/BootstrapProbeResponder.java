@@ -2,11 +2,10 @@ package dev.coracle.internal.management.identity;
 
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.management.tls.CertificateRoles;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.tcp.internal.spi.Admission;
@@ -120,15 +119,15 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
 
     @Override
     public synchronized void handle(long from, int kind, byte[] request, Responder responder) {
-        if (kind != CallKind.PRESENCE.number()) {
+        if (kind != BootstrapProbeResult.RPC.number()) {
             // Fail the call as a broken connection would, so that the caller retries. The caller would treat a refusal
             // as final.
             responder.unknown(ProtocolErrorPhrase.NOT_A_MEMBER_YET.words() + ", " + status);
             return;
         }
         try {
-            promises += new ByteReader(request).bool("decisive") ? 1 : 0;
-            responder.answer(presence().encode());
+            promises += BootstrapProbeResult.RPC.request().decode(request) ? 1 : 0;
+            responder.answer(BootstrapProbeResult.RPC.response().encode(presence()));
         } catch (MalformedException e) {
             responder.refuse(String.valueOf(e.getMessage()));
         }
@@ -166,7 +165,9 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
 
     @Override
     public Verdict admitCall(long from, int kind, Connection connection) {
-        return settings.certificateRoles ? roles.apply(connection).mayCall(CallKind.of(kind)) : Verdict.ACCEPTED;
+        // Every other call only gets the response that this process is not a member yet.
+        Rpc.Role needed = kind == BootstrapProbeResult.RPC.number() ? BootstrapProbeResult.RPC.role() : Rpc.Role.CLIENT;
+        return settings.certificateRoles ? roles.apply(connection).mayCall(needed) : Verdict.ACCEPTED;
     }
 
     // This port accepts no Raft messages yet, so the methods below do nothing.

@@ -1,38 +1,49 @@
 package dev.coracle.internal.management.identity;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.Member;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.foundation.world.Caller;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The result of probing an address during bootstrap: the response to {@link CallKind#PRESENCE}, or the reason why there
+ * The result of probing an address during bootstrap: the response to {@link #RPC}, or the reason why there
  * is none.
  */
 sealed interface BootstrapProbeResult {
-    int EMPTY = 1;
-    int MEMBER = 2;
+    WireFormat<Empty> EMPTY = fieldsOf(Empty.class);
+    WireFormat<InCluster> IN_CLUSTER = fieldsOf(InCluster.class);
+
+    /**
+     * Asks whether the receiver's data directory is empty, or already belongs to a cluster. The request says whether
+     * this is the final check, after which the caller may bootstrap a cluster that includes the receiver.
+     */
+    Rpc<Boolean, BootstrapProbeResult> RPC = Rpc.of(
+            60,
+            Role.MEMBER,
+            Purpose.OPERATION,
+            WireFormat.bool("decisive"),
+            new WireFormat<>(BootstrapProbeResult::write, BootstrapProbeResult::read));
+
     Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** The cluster name and the addresses of the initial members with which a process was configured. */
-    record Configuration(String clusterName, List<String> addresses) {
-        void write(ByteWriter out) {
-            writeTexts(out.text(clusterName), addresses);
-        }
-
-        static Configuration read(ByteReader in) throws MalformedException {
-            return new Configuration(in.text("clusterName"), readTexts(in));
-        }
-    }
+    record Configuration(String clusterName, List<String> addresses) {}
 
     /**
      * The address and data directory ID of one of a cluster's initial members. The member's ID is its position in the
@@ -46,18 +57,17 @@ sealed interface BootstrapProbeResult {
      * @param address the process's advertised address
      * @param incarnation the ID of the process's data directory
      * @param objection the reason why the process believes that a cluster already exists, or empty if it has none
-     * @param level the process's level; 0 if it is below 11
+     * @param statedLevel the process's level; absent if it is below 11
      */
-    record Empty(Configuration configuration, String address, long incarnation, String objection, int level)
+    record Empty(
+            Configuration configuration,
+            String address,
+            long incarnation,
+            String objection,
+            @Nullable Integer statedLevel)
             implements BootstrapProbeResult {
-        byte[] encode() {
-            ByteWriter out = new ByteWriter().int8(EMPTY);
-            configuration.write(out);
-            return out.text(address)
-                    .int64(incarnation)
-                    .text(objection)
-                    .int32(level)
-                    .toByteArray();
+        int level() {
+            return Objects.requireNonNullElse(statedLevel, 0);
         }
     }
 
@@ -69,7 +79,7 @@ sealed interface BootstrapProbeResult {
      * @param removed the IDs of the most recently removed members
      * @param uptimeMillis how long the member has been running
      * @param hasLeader whether the member knows a leader
-     * @param foundingLevel see {@link ClusterIdentityFile#foundingLevel}
+     * @param statedLevel the {@linkplain ClusterIdentityFile#foundingLevel founding level}; absent if the member is below 11
      */
     record InCluster(
             Configuration configuration,
@@ -79,7 +89,7 @@ sealed interface BootstrapProbeResult {
             List<Long> removed,
             long uptimeMillis,
             boolean hasLeader,
-            int foundingLevel)
+            @Nullable Integer statedLevel)
             implements BootstrapProbeResult {
         private static final int MAX_REMOVED = 1024;
 
@@ -110,17 +120,8 @@ sealed interface BootstrapProbeResult {
                     file.foundingLevel());
         }
 
-        byte[] encode() {
-            ByteWriter out = new ByteWriter().int8(MEMBER);
-            configuration.write(out);
-            writeTexts(out.int64(clusterId), peers);
-            out.int32(founders.size());
-            founders.forEach(founder -> out.text(founder.address()).int64(founder.incarnation()));
-            return out.ids(removed)
-                    .int64(uptimeMillis)
-                    .bool(hasLeader)
-                    .int32(foundingLevel)
-                    .toByteArray();
+        int foundingLevel() {
+            return Objects.requireNonNullElse(statedLevel, 0);
         }
     }
 
@@ -136,60 +137,23 @@ sealed interface BootstrapProbeResult {
      * @param decisive whether the caller may then bootstrap a cluster that includes the receiver
      */
     static CompletableFuture<BootstrapProbeResult> ask(Caller caller, String address, boolean decisive) {
-        byte[] request = new ByteWriter().bool(decisive).toByteArray();
-        return RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
-                .handle((reply, error) -> {
-                    try {
-                        return error == null
-                                ? decode(reply)
-                                : new Unknown(RpcClientUtils.text(error).replace(address + ": ", ""));
-                    } catch (MalformedException e) {
-                        return new Unreadable(String.valueOf(e.getMessage()));
-                    }
-                });
+        return RPC.call(caller, 0, address, decisive, TIMEOUT)
+                .exceptionally(error -> RpcClientUtils.cause(error).getCause() instanceof MalformedException malformed
+                        ? new Unreadable(String.valueOf(malformed.getMessage()))
+                        : new Unknown(RpcClientUtils.text(error).replace(address + ": ", "")));
     }
 
-    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
-    static BootstrapProbeResult decode(byte[] reply) throws MalformedException {
-        ByteReader in = new ByteReader(reply);
+    private static void write(BootstrapProbeResult result, ByteWriter out) {
+        if (result instanceof Empty empty) {
+            EMPTY.write(empty, out.int8(1));
+        } else {
+            IN_CLUSTER.write((InCluster) result, out.int8(2));
+        }
+    }
+
+    private static BootstrapProbeResult read(ByteReader in) throws MalformedException {
         int type = in.int8("type");
-        ByteReader.require(type == EMPTY || type == MEMBER, "type", type + " is not known here");
-        Configuration configuration = Configuration.read(in);
-        if (type == EMPTY) {
-            return new Empty(
-                    configuration, in.text("address"), in.int64("incarnation"), in.text("objection"), readLevel(in));
-        }
-        long clusterId = in.int64("clusterId");
-        List<String> peers = readTexts(in);
-        List<Founder> founders = new ArrayList<>();
-        for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
-            founders.add(new Founder(in.text("address"), in.int64("incarnation")));
-        }
-        return new InCluster(
-                configuration,
-                clusterId,
-                peers,
-                founders,
-                in.ids("removed"),
-                in.int64("uptime"),
-                in.bool("hasLeader"),
-                readLevel(in));
-    }
-
-    private static int readLevel(ByteReader in) throws MalformedException {
-        return in.hasMore() ? in.int32("level") : 0;
-    }
-
-    private static void writeTexts(ByteWriter out, List<String> texts) {
-        out.int32(texts.size());
-        texts.forEach(out::text);
-    }
-
-    private static List<String> readTexts(ByteReader in) throws MalformedException {
-        List<String> texts = new ArrayList<>();
-        for (int i = in.count("addresses", Integer.BYTES); i > 0; i--) {
-            texts.add(in.text("address"));
-        }
-        return texts;
+        ByteReader.require(type == 1 || type == 2, "type", type + " is not known here");
+        return type == 1 ? EMPTY.read(in) : IN_CLUSTER.read(in);
     }
 }

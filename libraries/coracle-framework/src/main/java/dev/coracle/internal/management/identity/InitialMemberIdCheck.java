@@ -7,15 +7,14 @@ import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.tcp.CallException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -122,24 +121,23 @@ public final class InitialMemberIdCheck {
             finish(null);
             return;
         }
-        byte[] request = new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation()).encode();
+        RemoteMemberIdentity request = new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation());
         List<Member> remaining = remaining();
         pendingCalls = remaining.size();
         for (Member member : remaining) {
-            var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY.number(), request, CALL_TIMEOUT)
+            var unused = MemberConnectionAdmission.CONFIRM_IDENTITY
+                    .call(caller, 0, member.address(), request, CALL_TIMEOUT)
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(member, reply, error)));
         }
     }
 
-    private void onReply(Member member, byte[] reply, @Nullable Throwable error) {
+    private void onReply(Member member, MemberConnectionAdmission.Confirmation reply, @Nullable Throwable error) {
         pendingCalls--;
         if (error == null) {
             // Check the responder's ID, because a stale host name may resolve to a different member, whose confirmation
             // would then be counted twice.
-            if (reply.length >= Long.BYTES && ByteBuffer.wrap(reply).getLong() == member.id()) {
-                boolean hasLevel = reply.length >= Long.BYTES + Integer.BYTES;
-                lowestLevel =
-                        Math.min(lowestLevel, hasLevel ? ByteBuffer.wrap(reply).getInt(Long.BYTES) : 0);
+            if (reply.id() == member.id()) {
+                lowestLevel = Math.min(lowestLevel, Objects.requireNonNullElse(reply.level(), 0));
                 agreed.add(member.id());
             }
         } else if (agreed.size() < needed && RpcClientUtils.is(CallException.Kind.REFUSED, error)) {

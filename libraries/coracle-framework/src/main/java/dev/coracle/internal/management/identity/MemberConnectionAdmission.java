@@ -1,17 +1,25 @@
 package dev.coracle.internal.management.identity;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
+import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.membership.JoiningNodeInfo;
 import dev.coracle.internal.management.tls.CertificateRoles;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MemberAddressTracker;
 import dev.coracle.internal.requests.local.MemberLifecycle;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
+import dev.coracle.internal.requests.rpc.RpcResponder;
+import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.MemberTable;
@@ -21,16 +29,27 @@ import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.Admission;
-import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.Connection;
 import dev.coracle.transport.tcp.internal.spi.Handshake;
 import dev.coracle.transport.tcp.internal.spi.RefusalCode;
 import dev.coracle.transport.tcp.internal.spi.Verdict;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which nodes and clients may connect to this member and call it. */
 public final class MemberConnectionAdmission implements Admission {
+    /**
+     * Asks the receiver to confirm that a member ID belongs to a data directory. The receiver responds once it has
+     * durably recorded the pair.
+     */
+    public static final Rpc<RemoteMemberIdentity, Confirmation> CONFIRM_IDENTITY =
+            Rpc.of(2, Role.MEMBER, Purpose.OPERATION, RemoteMemberIdentity.FORMAT, fieldsOf(Confirmation.class));
+
+    /** The responder's ID and level. The level is absent below 11. */
+    public record Confirmation(long id, @Nullable Integer level) {}
+
     private final long id;
     private final MemberConfiguration<?, ?, ?> settings;
     private final ReplicatedState<?, ?> replica;
@@ -40,6 +59,7 @@ public final class MemberConnectionAdmission implements Admission {
     private final MemberLifecycle lifecycle;
     private final Function<Connection, CertificateRoles> roles;
     private final DeferredRaftNodeReference node;
+    private final RpcTable rpcs;
     private final Clock clock;
     private final long startNanos;
 
@@ -51,7 +71,9 @@ public final class MemberConnectionAdmission implements Admission {
             MemberAddressTracker contacts,
             CopiedDirectoryDetector copies,
             MemberLifecycle lifecycle,
+            RpcTable rpcs,
             Clock clock) {
+        this.rpcs = rpcs;
         this.node = node;
         this.clock = clock;
         id = node.id();
@@ -130,7 +152,7 @@ public final class MemberConnectionAdmission implements Admission {
         if (!settings.certificateRoles) {
             return Verdict.ACCEPTED;
         }
-        Verdict verdict = roles.apply(connection).mayCall(CallKind.of(kind));
+        Verdict verdict = roles.apply(connection).mayCall(rpcs.find(kind).role());
         return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
     }
 
@@ -173,20 +195,43 @@ public final class MemberConnectionAdmission implements Admission {
         return directory.member().confirmed().getOrDefault(other, 0L);
     }
 
+    /** Serves the RPCs that concern the identity of this member, or of the caller. */
+    public void serveIdentity(World.Worker worker) {
+        rpcs.on(MemberRpcs.IDENTIFY, (none, responder) -> responder.answer(identity()));
+        rpcs.on(
+                MemberRpcs.DIALECT,
+                (none, responder) -> responder.answer(
+                        ClusterIdentityFile.dialectText(directory.member().dialect())
+                                .getBytes(StandardCharsets.UTF_8)));
+        rpcs.on(JoiningNodeInfo.RPC, (none, responder) -> {
+            if (directory.member().state() == ClusterIdentityFile.State.JOINING) {
+                responder.answer(new JoiningNodeInfo(identity(), settings.replaces, directory.awaitsVote()));
+            } else {
+                responder.refuse(MemberIds.nameOf(id) + " is not joining");
+            }
+        });
+        rpcs.on(BootstrapProbeResult.RPC, (decisive, responder) -> tellPresence(responder));
+        rpcs.on(CONFIRM_IDENTITY, (other, responder) -> worker.execute(() -> confirm(other, responder)));
+    }
+
+    private RemoteMemberIdentity identity() {
+        ClusterIdentityFile file = directory.member();
+        return new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation());
+    }
+
     /**
      * Responds to a {@code PRESENCE} call, with which a process that has an empty data directory asks whether a cluster
      * already exists.
      */
-    public void tellPresence(CallHandler.Responder responder) {
+    private void tellPresence(RpcResponder<BootstrapProbeResult> responder) {
         ClusterIdentityFile file = directory.member();
         if (file.dialect() == Dialect.NATIVE) {
             responder.answer(BootstrapProbeResult.InCluster.of(
-                            file,
-                            settings.seedAddresses(),
-                            replica.membership().table().removed(),
-                            TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos),
-                            node.leader() != RawNode.NONE)
-                    .encode());
+                    file,
+                    settings.seedAddresses(),
+                    replica.membership().table().removed(),
+                    TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos),
+                    node.leader() != RawNode.NONE));
         } else {
             responder.refuse("the cluster at this address speaks raft-rs's dialect");
         }
@@ -197,7 +242,7 @@ public final class MemberConnectionAdmission implements Admission {
      * directory. This member durably records the identity before confirming it, and so never confirms two different
      * data directories for the same member ID.
      */
-    public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
+    private void confirm(RemoteMemberIdentity other, RpcResponder<Confirmation> responder) {
         ClusterIdentityFile file = directory.member();
         MemberTable table = replica.membership().table();
         boolean first = file.firstMembers().stream().anyMatch(known -> known.id() == other.id());
@@ -222,7 +267,7 @@ public final class MemberConnectionAdmission implements Admission {
             directory.change(known -> known.withConfirmed(other.id(), other.incarnation()));
             // A running member reports its cluster's level, so that a late founder does not end the cluster's rollback.
             int level = file.state() == ClusterIdentityFile.State.NEW ? settings.level : file.foundingLevel();
-            responder.answer(new ByteWriter().int64(id).int32(level).toByteArray());
+            responder.answer(new Confirmation(id, level));
         } catch (StorageException e) {
             responder.unknown(String.valueOf(e.getMessage()));
             if (!directory.isFull()) {

@@ -1,17 +1,19 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.AddressValidator;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.node.Reply;
@@ -20,30 +22,23 @@ import dev.coracle.node.Reply;
  * Records a member's address in the Raft log. Also records the member's data directory ID (incarnation) if the log does
  * not have it yet.
  */
-public record AnnounceAddressTask(long id, String address, long incarnation) implements LeaderTaskWithoutResult {
+public record AnnounceAddressTask(long id, String address, long incarnation)
+        implements DeclaredTask<AnnounceAddressTask, VoidResult> {
+    public static final Rpc<AnnounceAddressTask, VoidResult> RPC = Rpc.of(
+                    6,
+                    Role.MEMBER,
+                    Purpose.MEMBER_CHANGE,
+                    fieldsOf(AnnounceAddressTask.class).exact("announcement"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_FAILURE);
+
     public AnnounceAddressTask {
         AddressValidator.require("address", address, 1);
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.ANNOUNCE;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(id).text(address).int64(incarnation);
-    }
-
-    public static AnnounceAddressTask read(ByteReader in) throws MalformedException {
-        AnnounceAddressTask read = new AnnounceAddressTask(in.int64("id"), in.text("address"), in.int64("incarnation"));
-        in.end("announcement");
-        return read;
+    public Rpc<AnnounceAddressTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override

@@ -7,9 +7,12 @@ import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
-import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
@@ -35,46 +38,57 @@ import org.jspecify.annotations.Nullable;
  * @param sender the ID of the member that sent the request, or 0 for none. It is not part of the encoding
  */
 public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
-        implements LeaderTask<List<Long>> {
+        implements DeclaredTask<ChangeMembersTask, List<Long>> {
+    public static final Rpc<ChangeMembersTask, List<Long>> RPC = Rpc.of(
+            10,
+            Role.MEMBER,
+            Purpose.MEMBER_CHANGE,
+            new WireFormat<>(ChangeMembersTask::writeChanges, ChangeMembersTask::read).exact("changes"),
+            WireFormat.listOf("ids", WireFormat.int64("id")));
+
     /**
      * The maximum number of changes in one request. All changes go into one log entry, which must fit in one network
      * message.
      */
     private static final int MAX_CHANGES = 100;
 
+    /** The change types, indexed by their number on the wire. */
+    static final List<ConfChangeType> TYPES = List.of(
+            ConfChangeType.ADD_NODE,
+            ConfChangeType.REMOVE_NODE,
+            ConfChangeType.UPDATE_NODE,
+            ConfChangeType.ADD_LEARNER_NODE);
+
     public ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes) {
         this(addresses, changes, RawNode.NONE);
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.CHANGE_MEMBERS;
+    public Rpc<ChangeMembersTask, List<Long>> rpc() {
+        return RPC;
     }
 
-    @Override
-    public boolean isIdempotent() {
-        return false;
+    public ChangeMembersTask sentBy(long member) {
+        return new ChangeMembersTask(addresses, changes, member);
     }
 
-    @Override
-    public void write(ByteWriter out) {
+    private void writeChanges(ByteWriter out) {
         out.int32(changes.size());
         for (int i = 0; i < changes.size(); i++) {
-            out.int8(ConfChangeTypeCodec.TYPES.indexOf(changes.get(i).type()))
+            out.int8(TYPES.indexOf(changes.get(i).type()))
                     .int64(changes.get(i).nodeId())
                     .text(addresses.get(i));
         }
     }
 
-    public static ChangeMembersTask read(ByteReader in, long sender) throws MalformedException {
+    private static ChangeMembersTask read(ByteReader in) throws MalformedException {
         List<String> addresses = new ArrayList<>();
         List<ConfChangeSingle> changes = new ArrayList<>();
         for (int i = in.count("changes", 13); i > 0; i--) {
-            changes.add(new ConfChangeSingle(ConfChangeTypeCodec.readType(in), in.int64("id")));
+            changes.add(new ConfChangeSingle(in.oneOf("type", TYPES), in.int64("id")));
             addresses.add(in.text("address"));
         }
-        in.end("changes");
-        return new ChangeMembersTask(addresses, changes, sender);
+        return new ChangeMembersTask(addresses, changes);
     }
 
     @Override
@@ -200,15 +214,5 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         new MembershipChangeRunner(
                         local, goal, deadlineNanos, ReplyCallbackFactory.onDone(reply, done -> reply.done(ids)))
                 .advance(current);
-    }
-
-    @Override
-    public void writeResult(List<Long> result, ByteWriter out) {
-        out.ids(result);
-    }
-
-    @Override
-    public List<Long> readResult(ByteReader in) throws MalformedException {
-        return in.ids("ids");
     }
 }

@@ -1,17 +1,20 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.AddressValidator;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
@@ -30,7 +33,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds a node that has already reserved its ID to the cluster. */
-public record JoinTask(long id, String address, long incarnation) implements LeaderTaskWithoutResult {
+public record JoinTask(long id, String address, long incarnation) implements DeclaredTask<JoinTask, VoidResult> {
+    public static final Rpc<JoinTask, VoidResult> RPC = Rpc.of(
+                    4,
+                    Role.MEMBER,
+                    Purpose.MEMBER_CHANGE,
+                    fieldsOf(JoinTask.class).exact("join request"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_FAILURE);
+
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The timeout of the leader's call to the joining node. */
@@ -48,24 +59,8 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.JOIN;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(id).text(address).int64(incarnation);
-    }
-
-    public static JoinTask read(ByteReader in) throws MalformedException {
-        JoinTask read = new JoinTask(in.int64("id"), in.text("address"), in.int64("incarnation"));
-        in.end("join request");
-        return read;
+    public Rpc<JoinTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override
@@ -112,40 +107,30 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
                 .whenComplete((response, error) -> onIdentified(response, error, local, deadlineNanos, reply));
     }
 
-    private CompletableFuture<byte[]> call(LeaderTaskContext local, int attempts) {
-        return local.call(address, CallKind.IDENTIFY_JOINER, new byte[0], IDENTIFY_TIMEOUT)
+    private CompletableFuture<JoiningNodeInfo> call(LeaderTaskContext local, int attempts) {
+        return local.call(JoiningNodeInfo.RPC, address, VoidResult.DONE, IDENTIFY_TIMEOUT)
                 .exceptionallyCompose(error -> attempts > 1 && RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
                         ? call(local, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }
 
     private void onIdentified(
-            byte[] response,
+            JoiningNodeInfo found,
             @Nullable Throwable error,
             LeaderTaskContext local,
             long deadlineNanos,
             Reply<VoidResult> reply) {
-        JoiningNodeInfo joiner = null;
-        String refusal;
-        try {
-            if (error != null) {
-                refusal = "it does not answer the leader: "
-                        + RpcClientUtils.cause(error).getMessage();
-            } else {
-                joiner = JoiningNodeInfo.read(new ByteReader(response));
-                refusal = refusal(joiner.identity());
-            }
-        } catch (MalformedException e) {
-            refusal = e.getMessage();
-        }
-        if (joiner == null || refusal != null) {
+        String refusal = error == null
+                ? refusal(found.identity())
+                : "it does not answer the leader: " + RpcClientUtils.text(error);
+        if (refusal != null) {
             String text = aboutAddress(address) + refusal;
             boolean busy = RpcClientUtils.is(CallException.Kind.DEADLINE, error)
                     || RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
             reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbackFactory.refused(text));
             return;
         }
-        JoiningNodeInfo found = joiner;
+
         // Check the membership again. While the node was being called, another member may have added it, or even added
         // and removed it.
         local.withMembership(deadlineNanos, reply, members -> {
@@ -191,9 +176,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
     }
 
     private @Nullable String refusal(RemoteMemberIdentity found) {
-        return found.id() == id && found.incarnation() == incarnation
-                ? null
-                : MemberIds.nameOf(found.id()) + " listens there";
+        return found.id() == id && found.incarnation() == incarnation ? null : AddressedRequest.mistaken(found.id());
     }
 
     private void add(

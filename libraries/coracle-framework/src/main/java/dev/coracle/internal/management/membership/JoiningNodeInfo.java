@@ -1,9 +1,13 @@
 package dev.coracle.internal.management.membership;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 
 /**
  * A joining node's response to the leader's identification call.
@@ -13,14 +17,11 @@ import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
  * @param votes whether the node will request promotion to voter; if not, it stays a learner
  */
 public record JoiningNodeInfo(RemoteMemberIdentity identity, long replaces, boolean votes) {
-    public byte[] encode() {
-        return identity.write(new ByteWriter()).int64(replaces).bool(votes).toByteArray();
-    }
-
-    static JoiningNodeInfo read(ByteReader in) throws MalformedException {
-        JoiningNodeInfo joiner =
-                new JoiningNodeInfo(RemoteMemberIdentity.readFrom(in), in.int64("replaces"), in.bool("votes"));
-        in.end("joiner");
-        return joiner;
-    }
+    /** Identifies a joining node, which joins as a learner and then requests its own promotion. */
+    public static final Rpc<VoidResult, JoiningNodeInfo> RPC = Rpc.of(
+            15,
+            Role.MEMBER,
+            Purpose.OPERATION,
+            NOTHING,
+            fieldsOf(JoiningNodeInfo.class).exact("joiner"));
 }

@@ -1,11 +1,15 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeV2;
 
@@ -14,19 +18,14 @@ import dev.coracle.raft.ConfChangeV2;
  * new voters are available. The entry that ends the joint configuration cannot be committed without a majority of those
  * voters anyway.
  */
-public record LeaveJointConsensusTask() implements LeaderTaskWithoutResult {
-    @Override
-    public CallKind kind() {
-        return CallKind.LEAVE_JOINT;
-    }
+public record LeaveJointConsensusTask() implements DeclaredTask<LeaveJointConsensusTask, VoidResult> {
+    public static final Rpc<LeaveJointConsensusTask, VoidResult> RPC =
+            Rpc.of(8, Role.ADMINISTRATOR, Purpose.OPERATION, fieldsOf(LeaveJointConsensusTask.class), NOTHING);
 
     @Override
-    public boolean isIdempotent() {
-        return false;
+    public Rpc<LeaveJointConsensusTask, VoidResult> rpc() {
+        return RPC;
     }
-
-    @Override
-    public void write(ByteWriter out) {}
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {

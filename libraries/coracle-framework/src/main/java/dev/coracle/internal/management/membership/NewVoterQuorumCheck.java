@@ -5,7 +5,7 @@ import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -256,8 +256,8 @@ final class NewVoterQuorumCheck {
         if (address == null || leftNanos <= 0 || !asked.add(voter)) {
             return;
         }
-        byte[] request = RpcClientUtils.awaitAppliedRequest(voter, index, leftNanos);
-        var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
+        var request = MemberRpcs.AwaitApplied.at(voter, index, leftNanos);
+        var unused = local.call(MemberRpcs.AWAIT_APPLIED, address, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // Treat a rejection of this RPC as success. Coracle's first release and the Rust library raftify
                     // cannot confirm that they have applied the test entry, so it is enough that they have stored it.

@@ -1,20 +1,21 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.management.status.WarningClassifier;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.GroupAddressBook;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
-import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
+import dev.coracle.internal.requests.rpc.RpcResponder;
 import dev.coracle.node.RaftNode;
-import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -25,14 +26,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/** Sends and serves {@link CallKind#PROBE_MEMBERS}, with which a leader learns who can reach an unresponsive member. */
+/** Sends and serves the RPC with which a leader learns who can reach an unresponsive member. */
 public record ReachabilityProbe(
         DeferredRaftNodeReference node,
         GroupAddressBook contacts,
         Caller caller,
         BooleanSupplier awaitsPromotion,
         MemberTiming timing) {
+    public static final Rpc<Request, Result> RPC =
+            Rpc.of(61, Role.MEMBER, Purpose.OPERATION, fieldsOf(Request.class), fieldsOf(Result.class));
+
+    public record Request(List<Long> suspects, @Nullable Long receiver) implements AddressedRequest {}
 
     /**
      * One member's response. Later versions may append fields.
@@ -40,33 +46,13 @@ public record ReachabilityProbe(
      * @param reached the suspects that responded to the member
      * @param caughtUp whether the member stores and applies the leader's entries
      */
-    record Result(List<Long> reached, boolean caughtUp, boolean awaitsPromotion) {
-        byte[] encode() {
-            return new ByteWriter()
-                    .ids(reached)
-                    .bool(caughtUp)
-                    .bool(awaitsPromotion)
-                    .toByteArray();
-        }
-
-        static Result decode(byte[] bytes) throws MalformedException {
-            ByteReader in = new ByteReader(bytes);
-            return new Result(in.ids("reached"), in.bool("caughtUp"), in.bool("awaitsPromotion"));
-        }
-    }
+    public record Result(List<Long> reached, boolean caughtUp, boolean awaitsPromotion) {}
 
     /** The responses of the members that were asked, and the reasons for missing responses, by member ID. */
     record Survey(Map<Long, Result> results, Map<Long, String> failures) {}
 
-    static byte[] request(List<Long> suspects, long receiver) {
-        return ReceiverIdCheck.append(new ByteWriter().ids(suspects), receiver);
-    }
-
-    public void handle(ByteReader request, CallHandler.Responder responder) throws MalformedException {
-        List<Long> suspects = request.ids("suspects");
-        if (ReceiverIdCheck.accepts(request, node.id(), responder)) {
-            var unused = probe(suspects).thenAccept(result -> responder.answer(result.encode()));
-        }
+    public void handle(Request request, RpcResponder<Result> responder) {
+        var unused = probe(request.suspects).thenAccept(responder::answer);
     }
 
     /** Probes the suspects from this member, and then from all members that it reaches. The future never fails. */
@@ -85,7 +71,12 @@ public record ReachabilityProbe(
     }
 
     private CompletableFuture<?> ask(long id, List<Long> suspects, Survey survey) {
-        return call(id, CallKind.PROBE_MEMBERS, request(suspects, id), timeout().multipliedBy(3), Result::decode)
+        return RPC.call(
+                        caller,
+                        0,
+                        addressOf(id),
+                        new Request(suspects, id),
+                        timeout().multipliedBy(3))
                 .whenComplete((result, error) -> {
                     if (error == null) {
                         survey.results.put(id, result);
@@ -99,12 +90,8 @@ public record ReachabilityProbe(
         Set<Long> reached = new ConcurrentSkipListSet<>();
         CompletableFuture<?>[] calls = suspects.stream()
                 .distinct()
-                .map(id -> call(
-                                id,
-                                CallKind.IDENTIFY,
-                                new byte[0],
-                                timeout(),
-                                bytes -> RemoteMemberIdentity.read(new ByteReader(bytes)))
+                .map(id -> MemberRpcs.IDENTIFY
+                        .call(caller, 0, addressOf(id), VoidResult.DONE, timeout())
                         // Record who responded, because another member may have taken over the address.
                         .thenAccept(found -> reached.add(found.id())))
                 .toArray(CompletableFuture<?>[]::new);
@@ -129,11 +116,8 @@ public record ReachabilityProbe(
         return caughtUp;
     }
 
-    private <T> CompletableFuture<T> call(
-            long id, CallKind kind, byte[] request, Duration timeout, RpcClientUtils.Decoder<T> decoder) {
-        String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
-        return RpcClientUtils.send(caller, 0, address, kind, request, timeout)
-                .thenApply(RpcClientUtils.decoding(address, decoder));
+    private String addressOf(long id) {
+        return Objects.requireNonNullElse(contacts.addressOf(id), "");
     }
 
     private Duration timeout() {

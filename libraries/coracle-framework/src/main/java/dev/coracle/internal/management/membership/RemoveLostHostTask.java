@@ -1,16 +1,17 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;
@@ -26,28 +27,20 @@ import java.util.concurrent.TimeUnit;
  * Removes a host that has permanently lost its data, without waiting for its replicas to move elsewhere. The task is
  * refused if the host responds.
  */
-public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
+public record RemoveLostHostTask(long id) implements DeclaredTask<RemoveLostHostTask, VoidResult> {
+    public static final Rpc<RemoveLostHostTask, VoidResult> RPC = Rpc.of(
+                    74,
+                    Role.ADMINISTRATOR,
+                    Purpose.MEMBER_CHANGE,
+                    fieldsOf(RemoveLostHostTask.class).exact("removal"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_FAILURE);
+
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Override
-    public CallKind kind() {
-        return CallKind.REMOVE_LOST;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(id);
-    }
-
-    public static RemoveLostHostTask read(ByteReader in) throws MalformedException {
-        RemoveLostHostTask read = new RemoveLostHostTask(in.int64("id"));
-        in.end("removal");
-        return read;
+    public Rpc<RemoveLostHostTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override
@@ -55,8 +48,7 @@ public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
         String address = Objects.requireNonNullElse(local.contacts().addressOf(id), "");
         long nanos =
                 Math.max(1, Math.min(PROBE_NANOS, (deadlineNanos - local.clock().nanoTime()) / 2));
-        var unused = local.call(address, CallKind.IDENTIFY, new byte[0], Duration.ofNanos(nanos))
-                .thenApply(RpcClientUtils.decoding(address, bytes -> RemoteMemberIdentity.read(new ByteReader(bytes))))
+        var unused = local.call(MemberRpcs.IDENTIFY, address, VoidResult.DONE, Duration.ofNanos(nanos))
                 .whenComplete((found, silence) -> {
                     if (id == local.node().id() || (silence == null && found.id() == id)) {
                         reply.failed(ReplyCallbackFactory.refused(

@@ -1,14 +1,16 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -18,26 +20,18 @@ import java.util.List;
 /**
  * Removes a member. If that member is the leader, it first transfers leadership, and the new leader then removes it.
  */
-public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
-    @Override
-    public CallKind kind() {
-        return CallKind.REMOVE;
-    }
+public record RemoveMemberTask(long id) implements DeclaredTask<RemoveMemberTask, VoidResult> {
+    public static final Rpc<RemoveMemberTask, VoidResult> RPC = Rpc.of(
+                    7,
+                    Role.ADMINISTRATOR,
+                    Purpose.MEMBER_CHANGE,
+                    fieldsOf(RemoveMemberTask.class).exact("removal"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_FAILURE);
 
     @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(id);
-    }
-
-    public static RemoveMemberTask read(ByteReader in) throws MalformedException {
-        RemoveMemberTask read = new RemoveMemberTask(in.int64("id"));
-        in.end("removal");
-        return read;
+    public Rpc<RemoveMemberTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override

@@ -1,40 +1,33 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.GroupMemberIdentity;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
-import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
 /** Reserves an ID for a joining node, and returns that ID with the other data that the node needs to join. */
 public record ReserveMemberIdTask(String clusterName, String address, long incarnation)
-        implements LeaderTask<JoinClusterResponse> {
-    @Override
-    public CallKind kind() {
-        return CallKind.JOIN_TICKET;
-    }
+        implements DeclaredTask<ReserveMemberIdTask, JoinClusterResponse> {
+    /** Retrying is harmless: at worst it reserves an extra ID that is never used. */
+    public static final Rpc<ReserveMemberIdTask, JoinClusterResponse> RPC = Rpc.of(
+                    3,
+                    Role.MEMBER,
+                    Purpose.OPERATION,
+                    fieldsOf(ReserveMemberIdTask.class).exact("ticket request"),
+                    fieldsOf(JoinClusterResponse.class))
+            .retried(Rpc.Retry.ON_FAILURE);
 
     @Override
-    public boolean isIdempotent() {
-        return true; // Retrying is harmless: at worst it reserves an extra ID that is never used.
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.text(clusterName).text(address).int64(incarnation);
-    }
-
-    public static ReserveMemberIdTask read(ByteReader in) throws MalformedException {
-        ReserveMemberIdTask read =
-                new ReserveMemberIdTask(in.text("clusterName"), in.text("address"), in.int64("incarnation"));
-        in.end("ticket request");
-        return read;
+    public Rpc<ReserveMemberIdTask, JoinClusterResponse> rpc() {
+        return RPC;
     }
 
     @Override
@@ -74,15 +67,5 @@ public record ReserveMemberIdTask(String clusterName, String address, long incar
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
         GroupMemberIdentity leader = local.identity();
         reply.done(new JoinClusterResponse(leader.clusterId(), id, leader.id(), peers, leader.kind()));
-    }
-
-    @Override
-    public void writeResult(JoinClusterResponse result, ByteWriter out) {
-        result.write(out);
-    }
-
-    @Override
-    public JoinClusterResponse readResult(ByteReader in) throws MalformedException {
-        return JoinClusterResponse.read(in);
     }
 }

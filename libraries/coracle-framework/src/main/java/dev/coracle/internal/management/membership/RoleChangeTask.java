@@ -1,5 +1,7 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+
 import dev.coracle.Member;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
@@ -8,15 +10,17 @@ import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -30,7 +34,15 @@ import org.jspecify.annotations.Nullable;
  * @param expected the membership that must be in effect before the change, or null to accept any
  */
 public record RoleChangeTask(
-        List<ConfChangeSingle> changes, @Nullable Expected expected) implements LeaderTaskWithoutResult {
+        List<ConfChangeSingle> changes, @Nullable Expected expected)
+        implements DeclaredTask<RoleChangeTask, VoidResult> {
+    public static final Rpc<RoleChangeTask, VoidResult> RPC = Rpc.of(
+            16,
+            Role.ADMINISTRATOR,
+            Purpose.MEMBER_CHANGE,
+            new WireFormat<>(RoleChangeTask::writeChanges, RoleChangeTask::read).exact("changes of roles"),
+            NOTHING);
+
     /** The voters and learners that a change expects to find. A joint configuration never matches. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {
@@ -45,19 +57,11 @@ public record RoleChangeTask(
                     && voters.equals(MemberIds.sorted(configuration.voters()))
                     && learners.equals(MemberIds.sorted(configuration.learners()));
         }
-
-        private void write(ByteWriter out) {
-            out.ids(voters).ids(learners);
-        }
-
-        private static Expected read(ByteReader in) throws MalformedException {
-            return new Expected(MemberIds.sorted(in.ids("ids")), MemberIds.sorted(in.ids("ids")));
-        }
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.CHANGE_ROLES;
+    public Rpc<RoleChangeTask, VoidResult> rpc() {
+        return RPC;
     }
 
     /**
@@ -69,25 +73,25 @@ public record RoleChangeTask(
         return expected == null;
     }
 
-    @Override
-    public void write(ByteWriter out) {
-        out.int32(changes.size());
-        changes.forEach(change ->
-                out.int8(ConfChangeTypeCodec.TYPES.indexOf(change.type())).int64(change.nodeId()));
-        out.bool(expected != null);
+    private void writeChanges(ByteWriter out) {
+        out.list(
+                        changes,
+                        (change, each) -> each.int8(ChangeMembersTask.TYPES.indexOf(change.type()))
+                                .int64(change.nodeId()))
+                .bool(expected != null);
         if (expected != null) {
-            expected.write(out);
+            out.ids(expected.voters).ids(expected.learners);
         }
     }
 
-    public static RoleChangeTask read(ByteReader in) throws MalformedException {
-        List<ConfChangeSingle> changes = new ArrayList<>();
-        for (int i = in.count("changes", 9); i > 0; i--) {
-            changes.add(new ConfChangeSingle(ConfChangeTypeCodec.readType(in), in.int64("id")));
-        }
-        Expected expected = in.bool("expects") ? Expected.read(in) : null;
-        in.end("changes of roles");
-        return new RoleChangeTask(changes, expected);
+    private static RoleChangeTask read(ByteReader in) throws MalformedException {
+        return new RoleChangeTask(
+                in.list(
+                        "changes",
+                        each -> new ConfChangeSingle(each.oneOf("type", ChangeMembersTask.TYPES), each.int64("id"))),
+                in.bool("expects")
+                        ? new Expected(MemberIds.sorted(in.ids("ids")), MemberIds.sorted(in.ids("ids")))
+                        : null);
     }
 
     @Override

@@ -1,38 +1,32 @@
 package dev.coracle.internal.management.membership;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
 import dev.coracle.internal.requests.retry.LeaderTaskSender;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.Reply;
 
 /** Transfers leadership to a voter, which then keeps it even if another voter has a higher priority. */
-public record TransferLeadershipTask(long target) implements LeaderTaskWithoutResult {
-    @Override
-    public CallKind kind() {
-        return CallKind.TRANSFER;
-    }
+public record TransferLeadershipTask(long target) implements DeclaredTask<TransferLeadershipTask, VoidResult> {
+    public static final Rpc<TransferLeadershipTask, VoidResult> RPC = Rpc.of(
+                    9,
+                    Role.ADMINISTRATOR,
+                    Purpose.OPERATION,
+                    fieldsOf(TransferLeadershipTask.class).exact("transfer"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_FAILURE);
 
     @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(target);
-    }
-
-    public static TransferLeadershipTask read(ByteReader in) throws MalformedException {
-        TransferLeadershipTask read = new TransferLeadershipTask(in.int64("target"));
-        in.end("transfer");
-        return read;
+    public Rpc<TransferLeadershipTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override

@@ -2,10 +2,11 @@ package dev.coracle.internal.management.raftify;
 
 import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.internal.foundation.base.MemberIds;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
 import dev.coracle.internal.requests.retry.MembershipChangePolicy;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
@@ -98,7 +99,7 @@ public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
     @Override
     public CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
         String address = String.valueOf(local.contacts().addressOf(joiner));
-        return local.call(address, CallKind.IDENTIFY, new byte[0], GroupAddressBook.TIMEOUT)
+        return local.call(MemberRpcs.IDENTIFY, address, VoidResult.DONE, GroupAddressBook.TIMEOUT)
                 .handle((response, error) -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error));
     }
 }

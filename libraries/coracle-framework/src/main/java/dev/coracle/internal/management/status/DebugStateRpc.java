@@ -2,7 +2,7 @@ package dev.coracle.internal.management.status;
 
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.TcpNetworkFactory;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Fetches a node's Raft status in raftify's JSON format. */
 public final class DebugStateRpc {
+
     private DebugStateRpc() {}
 
     /**
@@ -27,7 +28,7 @@ public final class DebugStateRpc {
         try (Caller caller = new TcpNetworkFactory().caller(credentials)) {
             try {
                 return new String(
-                        caller.call(address, CallKind.DEBUG_STATE.number(), new byte[0], timeout)
+                        caller.call(address, MemberRpcs.DEBUG_STATE.number(), new byte[0], timeout)
                                 .join(),
                         StandardCharsets.UTF_8);
             } catch (CompletionException e) {

@@ -1,5 +1,7 @@
 package dev.coracle.internal.management.status;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.GroupCounts;
 import dev.coracle.Heap;
 import dev.coracle.Member;
@@ -10,10 +12,13 @@ import dev.coracle.Usage;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.foundation.world.Caller;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.version.MemberVersionProvider;
 import dev.coracle.node.Vitals;
@@ -22,8 +27,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends the {@link CallKind#STATUS} call, and encodes and decodes its reply, a {@link MemberReport}. */
+/** Requests a member's status, and encodes and decodes the response, a {@link MemberReport}. */
 public final class MemberStatusRpc {
+    private static final Member UNNAMED = Member.voter(1, "");
+
+    /** The response omits which member it describes, because the caller knows that. */
+    public static final Rpc<MemberRpcs.Receiver, MemberReport> RPC = Rpc.of(
+            22,
+            Role.ADMINISTRATOR,
+            Purpose.OPERATION,
+            fieldsOf(MemberRpcs.Receiver.class),
+            new WireFormat<>(MemberStatusRpc::write, in -> read(UNNAMED, in)));
+
     /** The default timeout for requesting a member's status report. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -32,6 +47,14 @@ public final class MemberStatusRpc {
      * the status call.
      */
     public static final String UNSUPPORTED = "its version reports no status";
+
+    private static final WireFormat<List<String>> TEXTS = WireFormat.listOf("texts", WireFormat.text("text"));
+    private static final WireFormat<Vitals> VITALS = fieldsOf(Vitals.class);
+    private static final WireFormat<List<SnapshotTransfer>> TRANSFERS =
+            WireFormat.listOf("transfers", fieldsOf(SnapshotTransfer.class));
+    private static final WireFormat<Heap> HEAP = fieldsOf(Heap.class);
+    private static final WireFormat<List<Usage>> USAGE = WireFormat.listOf("usage", fieldsOf(Usage.class));
+    private static final WireFormat<GroupCounts> GROUPS = fieldsOf(GroupCounts.class);
 
     private MemberStatusRpc() {}
 
@@ -45,15 +68,15 @@ public final class MemberStatusRpc {
      * does not supply one.
      */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
-        byte[] request = ReceiverIdCheck.append(new ByteWriter(), member.id());
+        byte[] request = RPC.request().encode(new MemberRpcs.Receiver(member.id()));
         CompletableFuture<byte[]> reply =
-                RpcClientUtils.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
+                RpcClientUtils.send(caller, clusterId, member.address(), RPC, request, timeout);
         return reply.handle((bytes, error) -> {
             if (RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)) {
                 return silent(member, UNSUPPORTED);
             }
             try {
-                return error == null ? decode(member, bytes) : silent(member, RpcClientUtils.text(error));
+                return error == null ? read(member, new ByteReader(bytes)) : silent(member, RpcClientUtils.text(error));
             } catch (MalformedException e) {
                 return silent(
                         member,
@@ -137,10 +160,8 @@ public final class MemberStatusRpc {
                 CompatibilityVersion.RELEASE);
     }
 
-    /** Encodes a status report. Omits which member the report describes, because the requester already knows that. */
-    public static byte[] encode(MemberReport report) {
-        ByteWriter out = new ByteWriter()
-                .text(report.version())
+    private static void write(MemberReport report, ByteWriter out) {
+        out.text(report.version())
                 .int64(report.term())
                 .int64(report.leader())
                 .int64(report.leaderFor().toMillis())
@@ -148,55 +169,24 @@ public final class MemberStatusRpc {
                 .int64(report.applied())
                 .int64(report.lastIndex())
                 .int64(report.snapshotIndex())
-                .int64(report.usableBytes())
-                .int32(report.warnings().size());
-        report.warnings().forEach(out::text);
-        Vitals vitals = report.vitals();
-        out.text(report.unreadyReason())
-                .ids(vitals.silentPeers())
-                .int32(vitals.toleratedFailures())
-                .int64(vitals.unappliedAge().toMillis())
-                .int64(vitals.usableBytes());
+                .int64(report.usableBytes());
+        TEXTS.write(report.warnings(), out).text(report.unreadyReason());
+        VITALS.write(report.vitals(), out);
         CompatibilityVersion stated =
                 new CompatibilityVersion(report.formatLevel(), report.onDisk(), report.applicationVersion());
-        stated.writeStated(out).int32(report.transfers().size());
-        for (SnapshotTransfer transfer : report.transfers()) {
-            out.int64(transfer.receiver())
-                    .int64(transfer.index())
-                    .int64(transfer.sentBytes())
-                    .int64(transfer.totalBytes());
-        }
-        stated.writeLevel(out);
-        Heap heap = report.heap();
-        out.int64(heap.maxBytes())
-                .bool(heap.compressedReferences())
-                .int64(heap.regionBytes())
-                .int64(report.sessionBytes())
-                .int32(report.usage().size());
-        report.usage()
-                .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
-        GroupCounts groups = report.groups();
-        // Always write the group counts, even for a member that has no groups. Fields that later versions append then
-        // have a fixed position.
-        out.int32(groups.groups())
-                .int32(groups.leading())
-                .int32(groups.stalled())
-                .int32(groups.leaderless())
-                .int32(groups.stopped())
-                .int32(groups.behind());
-        out.int32(report.advice().size());
-        report.advice().forEach(out::text);
+        TRANSFERS.write(report.transfers(), stated.writeStated(out));
+        HEAP.write(report.heap(), stated.writeLevel(out)).int64(report.sessionBytes());
+        USAGE.write(report.usage(), out);
+        GROUPS.write(report.groups(), out);
+        TEXTS.write(report.advice(), out);
         if (stated.covers(CompatibilityVersion.LEVEL_11)) {
             out.int32(report.requiredLevel())
                     .int64(report.rollbackRemaining().toMillis())
                     .int32(report.release());
         }
-        return out.toByteArray();
     }
 
-    /** Decodes a report. Ignores trailing bytes, which later versions may add. */
-    static MemberReport decode(Member member, byte[] bytes) throws MalformedException {
-        ByteReader in = new ByteReader(bytes);
+    static MemberReport read(Member member, ByteReader in) throws MalformedException {
         String version = in.text("version");
         long term = in.int64("term");
         long leader = in.int64("leader");
@@ -206,34 +196,12 @@ public final class MemberStatusRpc {
         long lastIndex = in.int64("lastIndex");
         long snapshotIndex = in.int64("snapshotIndex");
         long usableBytes = in.int64("usableBytes");
-        List<String> warnings = in.list("warnings", each -> each.text("warning"));
+        List<String> warnings = TEXTS.read(in);
         String unreadyReason = in.text("unreadyReason");
-        Vitals vitals = new Vitals(
-                in.ids("silentPeers"),
-                in.int32("toleratedFailures"),
-                Duration.ofMillis(in.int64("unappliedAge")),
-                in.int64("usableBytes"));
+        Vitals vitals = VITALS.read(in);
         CompatibilityVersion stated = CompatibilityVersion.read(in);
-        List<SnapshotTransfer> transfers = in.list(
-                "transfers",
-                each -> new SnapshotTransfer(
-                        each.int64("receiver"),
-                        each.int64("index"),
-                        each.int64("sentBytes"),
-                        each.int64("totalBytes")));
+        List<SnapshotTransfer> transfers = TRANSFERS.read(in);
         stated = stated.readLevel(in);
-        Heap heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
-        long sessionBytes = in.int64("sessionBytes");
-        List<Usage> usage = in.list(
-                "usage", each -> new Usage(each.text("name"), each.int64("usedBytes"), each.int64("limitBytes")));
-        GroupCounts groups = new GroupCounts(
-                in.int32("groups"),
-                in.int32("leading"),
-                in.int32("stalled"),
-                in.int32("leaderless"),
-                in.int32("stopped"),
-                in.int32("behind"));
-        List<String> advice = in.list("advice", each -> each.text("advice"));
         boolean hasLevel = stated.covers(CompatibilityVersion.LEVEL_11);
         return new MemberReport(
                 member,
@@ -254,11 +222,11 @@ public final class MemberStatusRpc {
                 stated.application(),
                 transfers,
                 stated.level(),
-                heap,
-                sessionBytes,
-                usage,
-                groups,
-                advice,
+                HEAP.read(in),
+                in.int64("sessionBytes"),
+                USAGE.read(in),
+                GROUPS.read(in),
+                TEXTS.read(in),
                 hasLevel ? in.int32("requiredLevel") : 0,
                 Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0),
                 hasLevel ? in.int32("release") : 0);

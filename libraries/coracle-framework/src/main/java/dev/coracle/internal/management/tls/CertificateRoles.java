@@ -2,7 +2,7 @@ package dev.coracle.internal.management.tls;
 
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.tcp.TlsCredentials;
 import dev.coracle.transport.tcp.internal.spi.Connection;
@@ -129,12 +129,12 @@ public record CertificateRoles(List<String> names, String objection) {
         return names.stream().filter(name -> !name.startsWith(SCHEME)).toList();
     }
 
-    /** Checks whether the certificate's roles permit the given type of call. */
-    public Verdict mayCall(CallKind kind) {
+    /** Checks whether the certificate's roles permit a call that needs the given role. */
+    public Verdict mayCall(Rpc.Role role) {
         if (isMember()) {
             return Verdict.ACCEPTED;
         }
-        return switch (kind.role()) {
+        return switch (role) {
             case CLIENT -> names.contains(ADMINISTRATOR) ? Verdict.ACCEPTED : require(CLIENT);
             case ADMINISTRATOR -> require(ADMINISTRATOR);
             case MEMBER -> notAMember();
@@ -149,7 +149,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     /** Checks whether the certificate permits requests that only members and administrators may send. */
     public Verdict mayAdminister() {
-        return mayCall(CallKind.STATUS);
+        return mayCall(Rpc.Role.ADMINISTRATOR);
     }
 
     /**

@@ -6,15 +6,13 @@ import dev.coracle.Verification;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.command.CloseSessionTask;
 import dev.coracle.internal.requests.retry.LeaderRequestRouter;
 import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.HungSnapshotCaptureDetector;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.ReplicatedState;
 import dev.coracle.node.Failure;
@@ -120,23 +118,18 @@ public final class ClusterStateVerifier {
         Member member = candidates.get(0);
         Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
         long startNanos = Math.max(1, patienceNanos / 8);
-        byte[] probe = RpcClientUtils.awaitAppliedRequest(member.id(), 0, startNanos);
-        var unused = RpcClientUtils.send(
-                        caller,
-                        clusterId,
-                        member.address(),
-                        CallKind.AWAIT_APPLIED,
-                        probe,
-                        Duration.ofNanos(startNanos))
+        var probe = MemberRpcs.AwaitApplied.at(member.id(), 0, startNanos);
+        var unused = MemberRpcs.AWAIT_APPLIED
+                .call(caller, clusterId, member.address(), probe, Duration.ofNanos(startNanos))
                 .whenComplete((responds, stuck) -> {
                     if (stuck != null) {
                         tryOthers.run();
                         return;
                     }
-                    byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(startNanos), member.id());
+                    var request = new MemberRpcs.Timeout(startNanos, member.id());
                     Duration timeout = Duration.ofNanos(Math.max(1, leftNanos() / 2));
-                    var unusedTrial = RpcClientUtils.send(
-                                    caller, clusterId, member.address(), CallKind.TRY_PIN, request, timeout)
+                    var unusedTrial = LocalStateDigester.TRY_PIN
+                            .call(caller, clusterId, member.address(), request, timeout)
                             .whenComplete((answer, error) -> {
                                 if (error == null) {
                                     next.run();
@@ -265,8 +258,7 @@ public final class ClusterStateVerifier {
             return CompletableFuture.completedFuture(local.answer(request));
         }
         Duration timeout = Duration.ofNanos(Math.max(1, Math.min(patienceNanos / 2, request.leftNanos())));
-        return RpcClientUtils.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
-                .thenApply(RpcClientUtils.decoding(member.address(), StateDigestResponse::decode));
+        return LocalStateDigester.DIGEST.call(caller, clusterId, member.address(), request, timeout);
     }
 
     private static StateDigestResponse failure(Throwable error) {

@@ -1,12 +1,19 @@
 package dev.coracle.internal.management.verify;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.StateMachine;
 import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.MemberLogger;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.internal.state.machine.RunningCommandTracker;
 import dev.coracle.internal.state.machine.SnapshotCaptureLock;
@@ -31,6 +38,21 @@ import org.jspecify.annotations.Nullable;
  * commands leak into the state, the digests then differ.
  */
 public final class LocalStateDigester {
+    /** Prepares the receiver for a verification, or asks for its progress and the digest of its state. */
+    public static final Rpc<StateDigestRequest, StateDigestResponse> DIGEST = Rpc.of(
+            40,
+            Role.ADMINISTRATOR,
+            Purpose.OPERATION,
+            fieldsOf(StateDigestRequest.class),
+            fieldsOf(StateDigestResponse.class));
+
+    /**
+     * Tests whether the receiver's state machine can capture its state and start to serialize it, before all members are
+     * asked to do so. If the call is refused, no application code has run.
+     */
+    public static final Rpc<MemberRpcs.Timeout, VoidResult> TRY_PIN =
+            Rpc.of(41, Role.ADMINISTRATOR, Purpose.OPERATION, fieldsOf(MemberRpcs.Timeout.class), NOTHING);
+
     private static final int CLOSE_WAIT_SECONDS = 5;
 
     /**
@@ -81,16 +103,12 @@ public final class LocalStateDigester {
         this.timing = timing;
     }
 
-    /** Handles a {@code CallKind.DIGEST} request. Does not block or run application code. */
-    public byte[] handle(byte[] request) throws MalformedException {
-        return answer(StateDigestRequest.decode(request)).encode();
-    }
-
     long id() {
         return id;
     }
 
-    synchronized StateDigestResponse answer(StateDigestRequest request) {
+    /** Responds to {@link #DIGEST}. Does not block or run application code. */
+    public synchronized StateDigestResponse answer(StateDigestRequest request) {
         if (request.member() != id) {
             return StateDigestResponse.failed(MemberIds.nameOf(id) + " answers at its address");
         }

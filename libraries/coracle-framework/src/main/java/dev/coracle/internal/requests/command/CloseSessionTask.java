@@ -1,43 +1,32 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.SessionId;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.node.Reply;
 
 /** Closes a client's session. */
-public record CloseSessionTask(SessionId session) implements LeaderTaskWithoutResult {
-    @Override
-    public CallKind kind() {
-        return CallKind.CLOSE_SESSION;
-    }
+public record CloseSessionTask(SessionId session) implements DeclaredTask<CloseSessionTask, VoidResult> {
+    public static final Rpc<CloseSessionTask, VoidResult> RPC = Rpc.of(
+                    13,
+                    Role.CLIENT,
+                    Purpose.CLEANUP,
+                    fieldsOf(CloseSessionTask.class).exact("end of a session"),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_TIMEOUT);
 
     @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(session.index()).int64(session.nonce());
-    }
-
-    public static CloseSessionTask read(ByteReader in) throws MalformedException {
-        CloseSessionTask task = new CloseSessionTask(new SessionId(in.int64("session"), in.int64("nonce")));
-        in.end("end of a session");
-        return task;
+    public Rpc<CloseSessionTask, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override

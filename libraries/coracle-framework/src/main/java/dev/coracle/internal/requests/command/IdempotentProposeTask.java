@@ -1,15 +1,23 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command that has an idempotency key. */
 public final class IdempotentProposeTask<R extends @Nullable Object> extends ReplicateCommandTask<R> {
+    /** A retry is safe, because the idempotency key lets the cluster detect duplicates. */
+    public static final Rpc<byte[], byte[]> RPC =
+            Rpc.of(80, Role.CLIENT, Purpose.COMMAND, REST, REST).retried(Rpc.Retry.ON_TIMEOUT);
+
     /**
      * Creates a task that proposes an encoded command.
      *
@@ -21,18 +29,8 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Rep
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.PROPOSE_WITH_KEY;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true; // This request is safe to retry, because its idempotency key lets the cluster detect duplicates.
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
+    public Rpc<?, ?> rpc() {
+        return RPC;
     }
 
     @Override

@@ -1,13 +1,14 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.SessionId;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
-import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.node.Reply;
 import java.util.Objects;
@@ -17,31 +18,19 @@ import java.util.Objects;
  *
  * @param nonce a value that becomes part of the session ID
  */
-public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
-    @Override
-    public CallKind kind() {
-        return CallKind.OPEN_SESSION;
-    }
+public record OpenSessionTask(long nonce) implements DeclaredTask<OpenSessionTask, SessionId> {
+    /** A retry may open a second session, but the unused session simply expires. */
+    public static final Rpc<OpenSessionTask, SessionId> RPC = Rpc.of(
+                    11,
+                    Role.CLIENT,
+                    Purpose.STATE_ACCESS,
+                    fieldsOf(OpenSessionTask.class).exact("request for a session"),
+                    fieldsOf(SessionId.class))
+            .retried(Rpc.Retry.ON_TIMEOUT);
 
     @Override
-    public boolean isIdempotent() {
-        return true; // A retry may open a second session, but the unused session simply expires.
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        out.int64(nonce);
-    }
-
-    public static OpenSessionTask read(ByteReader in) throws MalformedException {
-        OpenSessionTask task = new OpenSessionTask(in.int64("nonce"));
-        in.end("request for a session");
-        return task;
+    public Rpc<OpenSessionTask, SessionId> rpc() {
+        return RPC;
     }
 
     @Override
@@ -55,15 +44,5 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
                         command,
                         deadlineNanos,
                         ReplyCallbackFactory.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
-    }
-
-    @Override
-    public void writeResult(SessionId result, ByteWriter out) {
-        out.int64(result.index()).int64(result.nonce());
-    }
-
-    @Override
-    public SessionId readResult(ByteReader in) throws MalformedException {
-        return new SessionId(in.int64("index"), in.int64("nonce"));
     }
 }

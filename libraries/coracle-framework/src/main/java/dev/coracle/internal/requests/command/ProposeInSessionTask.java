@@ -1,15 +1,23 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command of a client's session. */
 public final class ProposeInSessionTask<R extends @Nullable Object> extends ReplicateCommandTask<R> {
+    /** A retry is safe, because the session detects duplicate commands. */
+    public static final Rpc<byte[], byte[]> RPC =
+            Rpc.of(12, Role.CLIENT, Purpose.COMMAND, REST, REST).retried(Rpc.Retry.ON_TIMEOUT);
+
     /**
      * Creates the task for an encoded command.
      *
@@ -20,18 +28,8 @@ public final class ProposeInSessionTask<R extends @Nullable Object> extends Repl
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.PROPOSE_IN_SESSION;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true; // A retry is safe, because the session detects duplicate commands.
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
+    public Rpc<?, ?> rpc() {
+        return RPC;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Applied;
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.bytes.ByteReader;
@@ -10,7 +12,9 @@ import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -19,14 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** Replicates a command and also returns its log index. */
 public record ProposeReturningLogIndexTask<R extends @Nullable Object>(
         byte[] data, CommandAppendPreconditions needed, Codec<R> results) implements LeaderTask<Applied<R>> {
-    @Override
-    public CallKind kind() {
-        return CallKind.PROPOSE_WITH_INDEX;
-    }
+    public static final Rpc<byte[], byte[]> RPC = Rpc.of(18, Role.CLIENT, Purpose.COMMAND, REST, REST);
 
     @Override
-    public boolean isIdempotent() {
-        return false;
+    public Rpc<?, ?> rpc() {
+        return RPC;
     }
 
     @Override
@@ -67,11 +68,6 @@ public record ProposeReturningLogIndexTask<R extends @Nullable Object>(
     public void writeResult(Applied<R> applied, ByteWriter out) {
         out.int64(applied.index());
         LeaderTaskCodec.writeResult(applied.result(), results, out);
-    }
-
-    @Override
-    public Applied<R> readResult(ByteReader in) throws MalformedException {
-        return readResult(in, null);
     }
 
     @Override

@@ -1,15 +1,21 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command. */
 public final class ProposeTask<R extends @Nullable Object> extends ReplicateCommandTask<R> {
+    public static final Rpc<byte[], byte[]> RPC = Rpc.of(5, Role.CLIENT, Purpose.COMMAND, REST, REST);
+
     /** Creates the task for a command that requires no particular cluster version. */
     public ProposeTask(byte[] data, Codec<R> results) {
         this(data, CommandAppendPreconditions.USUAL, results);
@@ -25,13 +31,8 @@ public final class ProposeTask<R extends @Nullable Object> extends ReplicateComm
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.PROPOSE;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return false;
+    public Rpc<?, ?> rpc() {
+        return RPC;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
@@ -7,9 +9,11 @@ import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.FollowerTerm;
+import dev.coracle.internal.requests.rpc.FollowerQuery;
 import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
@@ -31,8 +35,18 @@ public record QueryTask<R extends @Nullable Object>(
         @Nullable QueryRunner<?, R> runner,
         boolean mayWait,
         Consistency consistency,
-        @Nullable FollowerTerm sender)
+        @Nullable FollowerQuery sender)
         implements StateMachineRequest<R> {
+    public static final Rpc<byte[], byte[]> QUERY =
+            Rpc.of(20, Role.CLIENT, Purpose.QUERY, REST, REST).retried(Rpc.Retry.ON_TIMEOUT);
+
+    /** Lets the leader rely on its lease. */
+    public static final Rpc<byte[], byte[]> LEASE_QUERY =
+            Rpc.of(25, Role.CLIENT, Purpose.QUERY, REST, REST).retried(Rpc.Retry.ON_TIMEOUT);
+
+    public static final Rpc<FollowerQuery, byte[]> FOLLOWER_QUERY =
+            Rpc.of(26, Role.MEMBER, Purpose.QUERY, FollowerQuery.FORMAT, REST).retried(Rpc.Retry.ON_TIMEOUT);
+
     /** Begins the text of a stale query's failure on the local replica. */
     public static final String FAILED_LOCALLY = "the local replica cannot serve the query: ";
 
@@ -51,8 +65,9 @@ public record QueryTask<R extends @Nullable Object>(
     }
 
     /** Returns this query as a linearizable one that carries its sender's term. */
-    public QueryTask<R> sentBy(FollowerTerm follower) {
-        return new QueryTask<>(query, results, runner, mayWait, Consistency.LINEARIZABLE, follower);
+    public QueryTask<R> sentBy(long follower, long term) {
+        return new QueryTask<>(
+                query, results, runner, mayWait, Consistency.LINEARIZABLE, new FollowerQuery(follower, term, query));
     }
 
     /**
@@ -77,11 +92,11 @@ public record QueryTask<R extends @Nullable Object>(
     }
 
     @Override
-    public CallKind kind() {
+    public Rpc<?, ?> rpc() {
         if (sender != null) {
-            return CallKind.FOLLOWER_QUERY;
+            return FOLLOWER_QUERY;
         }
-        return consistency == Consistency.LEASE ? CallKind.LEASE_QUERY : CallKind.QUERY;
+        return consistency == Consistency.LEASE ? LEASE_QUERY : QUERY;
     }
 
     /** Falls back to a linearizable query if the local replica has failed. */
@@ -89,16 +104,6 @@ public record QueryTask<R extends @Nullable Object>(
     public @Nullable LeaderTask<R> substituteAfter(Failure failure) {
         boolean fallsBack = consistency == Consistency.STALE && failure.text().startsWith(FAILED_LOCALLY);
         return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
     }
 
     @Override
@@ -114,9 +119,10 @@ public record QueryTask<R extends @Nullable Object>(
     @Override
     public void write(ByteWriter out) {
         if (sender != null) {
-            sender.write(out);
+            FOLLOWER_QUERY.request().write(sender, out);
+        } else {
+            out.rest(query);
         }
-        out.rest(query);
     }
 
     @Override

@@ -47,11 +47,6 @@ public abstract class ReplicateCommandTask<R extends @Nullable Object> implement
     }
 
     @Override
-    public final R readResult(ByteReader in) {
-        return readResult(in, null);
-    }
-
-    @Override
     public final R readResult(ByteReader in, @Nullable CodecSchema written) {
         return LenientResultDecoder.decode(results, in.rest(), written);
     }

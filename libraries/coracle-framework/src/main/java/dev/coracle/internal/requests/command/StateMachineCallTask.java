@@ -1,12 +1,16 @@
 package dev.coracle.internal.requests.command;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.extension.DecidingStateMachine.Mode;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
 import org.jspecify.annotations.Nullable;
@@ -21,14 +25,19 @@ import org.jspecify.annotations.Nullable;
 public record StateMachineCallTask<R extends @Nullable Object>(
         byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)
         implements StateMachineRequest<R> {
+    /** The request is decoded on the state machine's thread. */
+    public static final Rpc<byte[], byte[]> CALL = Rpc.of(84, Role.CLIENT, Purpose.STATE_ACCESS, REST, REST);
+
+    public static final Rpc<byte[], byte[]> ADMINISTER = Rpc.of(85, Role.ADMINISTRATOR, Purpose.OPERATION, REST, REST);
+
     /** Handles calls to the state machine on the leader. */
     public interface Receiver<R extends @Nullable Object> {
         void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply);
     }
 
     @Override
-    public CallKind kind() {
-        return mode == Mode.ADMINISTRATION ? CallKind.ADMINISTER_MACHINE : CallKind.CALL_MACHINE;
+    public Rpc<?, ?> rpc() {
+        return mode == Mode.ADMINISTRATION ? ADMINISTER : CALL;
     }
 
     @Override

@@ -22,11 +22,6 @@ interface StateMachineRequest<R extends @Nullable Object> extends LeaderTask<R> 
     }
 
     @Override
-    default R readResult(ByteReader in) throws MalformedException {
-        return readResult(in, null);
-    }
-
-    @Override
     default R readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
         return LeaderTaskCodec.readResult(in, results(), written);
     }

@@ -1,15 +1,16 @@
 package dev.coracle.internal.requests.effects;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.effects.EffectDivergenceDetector;
 import dev.coracle.internal.state.effects.EffectDivergenceDetector.Mismatch;
 import dev.coracle.internal.state.machine.Membership;
@@ -49,23 +50,17 @@ public final class ChecksumMismatchResolver {
      */
     private static final int POLLS_PER_OFFER = 4;
 
+    /** Asks whether the effects that a voter computed match the digests in the log, once it has applied a given index. */
+    public static final Rpc<MemberRpcs.AwaitApplied, Answer> AGREEMENT =
+            Rpc.of(86, Role.MEMBER, Purpose.OPERATION, MemberRpcs.AWAIT_APPLIED.request(), fieldsOf(Answer.class));
+
     /**
-     * A voter's response to the {@link CallKind#AGREEMENT} request. That request asks whether the effects that the
-     * voter computed match the digests in the log.
+     * A voter's response to {@link #AGREEMENT}.
      *
      * @param agreesAfter the log index after which the voter's effects match all digests
      * @param withholds whether the voter currently has an unresolved mismatch
      */
-    record Answer(long agreesAfter, boolean withholds) {
-        byte[] encode() {
-            return new ByteWriter().int64(agreesAfter).bool(withholds).toByteArray();
-        }
-
-        static Answer decode(byte[] response) throws MalformedException {
-            ByteReader in = new ByteReader(response);
-            return new Answer(in.int64("agreesAfter"), in.bool("withholds"));
-        }
-    }
+    public record Answer(long agreesAfter, boolean withholds) {}
 
     /**
      * One round of asking the voters whether their effects match the digests in the log.
@@ -111,15 +106,11 @@ public final class ChecksumMismatchResolver {
         this.onAccepted = onAccepted;
     }
 
-    /**
-     * Returns this member's encoded response to a {@link CallKind#AGREEMENT} request. The response says whether the
-     * effects that this member computed match the digests in the log.
-     */
-    public byte[] answer() {
+    public Answer answer() {
         Mismatch mismatch = detector.mismatch();
         long agreesAfter =
                 mismatch == null ? detector.agreed().after() : mismatch.latest().last();
-        return new Answer(agreesAfter, withholdsEffects()).encode();
+        return new Answer(agreesAfter, withholdsEffects());
     }
 
     public boolean withholdsEffects() {
@@ -201,10 +192,10 @@ public final class ChecksumMismatchResolver {
         MemberTiming timing = proposals.timing();
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
-        byte[] request = RpcClientUtils.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
+        var request = MemberRpcs.AwaitApplied.at(voter, poll.mismatch.latestIndex(), timeout.toNanos());
         // Ignore a failure of this request, because the next poll asks the voter again.
-        CompletableFuture<?> unused = RpcClientUtils.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
-                .thenApply(RpcClientUtils.decoding(address, Answer::decode))
+        CompletableFuture<?> unused = AGREEMENT
+                .call(caller, 0, address, request, timeout)
                 .thenAccept(answer -> proposals
                         .node()
                         .readAt(

@@ -1,16 +1,18 @@
 package dev.coracle.internal.requests.effects;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +33,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the timer thread, except for {@link #answer}, {@link #isOutvoted} and {@link #warnings}.
  */
 public final class ClockSkewMonitor {
+    /** Reads the receiver's wall clock. */
+    public static final Rpc<VoidResult, Reading> TIME =
+            Rpc.of(83, Role.MEMBER, Purpose.OPERATION, NOTHING, fieldsOf(Reading.class));
+
+    /** A member's wall-clock time, and whether a majority has agreed with that clock. */
+    public record Reading(long timeMillis, boolean confirmed) {}
+
     private static final long WARNING_MILLIS = 1_000;
 
     /**
@@ -90,13 +99,9 @@ public final class ClockSkewMonitor {
         this.onChecked = onChecked;
     }
 
-    /**
-     * Returns the encoded response to another member's {@link CallKind#TIME} request. It contains this member's
-     * wall-clock time, and whether a majority has agreed with that clock.
-     */
-    public byte[] answer() {
+    public Reading answer() {
         long nowMillis = timing.clock().timeMillis();
-        return new ByteWriter().int64(nowMillis).bool(wasConfirmed(nowMillis)).toByteArray();
+        return new Reading(nowMillis, wasConfirmed(nowMillis));
     }
 
     private boolean wasConfirmed(long nowMillis) {
@@ -191,20 +196,17 @@ public final class ClockSkewMonitor {
     private void ask(Round round, Caller caller, long id, String address) {
         long sentMillis = clock.calendarMillisBy(round.basis);
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
-        var unused = RpcClientUtils.send(caller, 0, address, CallKind.TIME, new byte[0], timeout)
-                .thenApply(RpcClientUtils.decoding(address, reply -> read(round, id, sentMillis, reply)))
+        var unused = TIME.call(caller, 0, address, VoidResult.DONE, timeout)
+                .thenApply(reading -> read(round, id, sentMillis, reading))
                 .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
     }
 
-    private ClockSkewMeasurement.Answer read(Round round, long id, long sentMillis, byte[] reply)
-            throws MalformedException {
-        ByteReader in = new ByteReader(reply);
-        long theirs = in.int64("time");
-        boolean confirmedThere = in.bool("confirmed");
+    private ClockSkewMeasurement.Answer read(Round round, long id, long sentMillis, Reading reading) {
+        long theirs = reading.timeMillis;
         // The other member read its clock at an unknown time between the request and the response. Count only the
         // amount by which its reading lies outside that interval.
         long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
-        return new ClockSkewMeasurement.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
+        return new ClockSkewMeasurement.Answer(id, aheadMillis, reading.confirmed || wasConfirmed(theirs));
     }
 
     private void onAnswer(Round round, long id, ClockSkewMeasurement.@Nullable Answer answer) {

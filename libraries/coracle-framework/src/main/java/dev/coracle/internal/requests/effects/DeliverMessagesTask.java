@@ -1,11 +1,12 @@
 package dev.coracle.internal.requests.effects;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
-import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.effects.DeliveryReceipt;
 import dev.coracle.internal.state.effects.MessagePayload;
 import dev.coracle.internal.state.effects.PendingEffect;
@@ -23,30 +24,28 @@ import org.jspecify.annotations.Nullable;
  */
 public record DeliverMessagesTask(
         InterGroupMessageBatch delivery, @Nullable InterGroupMessageReceiver<?> intake)
-        implements LeaderTask<DeliveryReceipt> {
+        implements DeclaredTask<InterGroupMessageBatch, DeliveryReceipt> {
+    public static final Rpc<InterGroupMessageBatch, DeliveryReceipt> RPC = Rpc.of(
+                    81,
+                    Role.MEMBER,
+                    Purpose.COMMAND,
+                    new WireFormat<>(InterGroupMessageBatch::write, InterGroupMessageBatch::read),
+                    new WireFormat<>(DeliveryReceipt::write, DeliveryReceipt::read))
+            .retried(Rpc.Retry.ON_TIMEOUT);
+
     @Override
-    public CallKind kind() {
-        return CallKind.DELIVER;
+    public Rpc<InterGroupMessageBatch, DeliveryReceipt> rpc() {
+        return RPC;
     }
 
     @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
+    public InterGroupMessageBatch request() {
+        return delivery;
     }
 
     @Override
     public boolean isBundled() {
         return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        delivery.write(out);
     }
 
     @Override
@@ -78,15 +77,5 @@ public record DeliverMessagesTask(
             // The receiver refuses the batch.
             return null;
         }
-    }
-
-    @Override
-    public void writeResult(DeliveryReceipt receipt, ByteWriter out) {
-        receipt.write(out);
-    }
-
-    @Override
-    public DeliveryReceipt readResult(ByteReader in) throws MalformedException {
-        return DeliveryReceipt.read(in);
     }
 }

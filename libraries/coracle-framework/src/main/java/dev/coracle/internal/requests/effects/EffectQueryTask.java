@@ -1,13 +1,20 @@
 package dev.coracle.internal.requests.effects;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.PendingTimer;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.effects.DeliveryReceipt;
 import dev.coracle.internal.state.effects.EffectState;
 import dev.coracle.internal.state.effects.MessageDeliveryPositions;
@@ -16,11 +23,9 @@ import dev.coracle.internal.state.effects.PendingEffect;
 import dev.coracle.internal.state.effects.TimerNameCodec;
 import dev.coracle.node.Reply;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -37,22 +42,28 @@ public record EffectQueryTask<T>(
         String name,
         EffectId id,
         @Nullable EffectState state) implements LeaderTask<T> {
+    /** The format of the response depends on the question. */
+    public static final Rpc<EffectQueryTask<?>, byte[]> RPC = Rpc.of(
+                    110,
+                    Role.ADMINISTRATOR,
+                    Purpose.OPERATION,
+                    new WireFormat<EffectQueryTask<?>>(EffectQueryTask::write, EffectQueryTask::read),
+                    REST)
+            .retried(Rpc.Retry.ON_TIMEOUT);
+
     static final int MAX_TIMERS = 1000;
 
-    interface Reader<T> {
-        T read(ByteReader in) throws MalformedException;
-    }
+    private static final WireFormat<PendingTimer> TIMER = new WireFormat<>(
+            (timer, out) -> PendingEffect.writeId(
+                    timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())),
+            in -> new PendingTimer(in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingEffect.readId(in)));
 
     /**
      * A kind of query, with its handler and the encoding of its result.
      *
      * @param number identifies the kind on the wire
      */
-    record Question<T>(
-            int number,
-            BiFunction<EffectState, EffectQueryTask<T>, T> answer,
-            BiConsumer<T, ByteWriter> writer,
-            Reader<T> reader) {}
+    record Question<T>(int number, BiFunction<EffectState, EffectQueryTask<T>, T> answer, WireFormat<T> format) {}
 
     // A group that was restored under a new name initially has the original group's records of sent and received
     // messages. While the state still has the original name, report that no messages were sent or received.
@@ -61,34 +72,23 @@ public record EffectQueryTask<T>(
             (state, task) -> state.origin().hasBegunAs(task.name)
                     ? state.positions()
                     : new MessageDeliveryPositions(0, Map.of(), Map.of()),
-            MessageDeliveryPositions::write,
-            MessageDeliveryPositions::read);
+            fieldsOf(MessageDeliveryPositions.class));
     private static final Question<DeliveryReceipt> RECEIPT = new Question<>(
             2,
             (state, task) ->
                     state.origin().hasBegunAs(task.name) ? state.receiptFor(task.id.index()) : DeliveryReceipt.NONE,
-            DeliveryReceipt::write,
-            DeliveryReceipt::read);
+            DeliverMessagesTask.RPC.response());
 
     static final Question<Long> EVENT_COUNT = new Question<>(
-            3,
-            (state, task) -> state.countUpTo(OutboxQueueId.ofTopic(task.name), task.id),
-            (count, out) -> out.int64(count),
-            in -> in.int64("count"));
+            3, (state, task) -> state.countUpTo(OutboxQueueId.ofTopic(task.name), task.id), WireFormat.int64("count"));
     static final Question<List<PendingTimer>> TIMERS =
-            new Question<>(4, EffectQueryTask::listTimers, EffectQueryTask::writeTimers, EffectQueryTask::readTimers);
+            new Question<>(4, EffectQueryTask::listTimers, WireFormat.listOf("timers", TIMER));
 
     private static final Question<Long> RETURN_COUNT =
-            new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
+            new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.format);
 
-    private static final Question<List<String>> PEERS = new Question<>(
-            6,
-            (state, task) -> state.recipients(),
-            (names, out) -> {
-                out.int32(names.size());
-                names.forEach(out::text);
-            },
-            EffectQueryTask::readNames);
+    private static final Question<List<String>> PEERS =
+            new Question<>(6, (state, task) -> state.recipients(), WireFormat.listOf("names", WireFormat.text("name")));
 
     /** Creates a query for the names of the groups and shard sets with which a group exchanges messages. */
     public static EffectQueryTask<List<String>> peers() {
@@ -117,29 +117,23 @@ public record EffectQueryTask<T>(
         return new EffectQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
     }
 
-    public static EffectQueryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
+    public EffectQueryTask<T> answeredFrom(EffectState effects) {
+        return new EffectQueryTask<>(question, name, id, effects);
+    }
+
+    private static EffectQueryTask<?> read(ByteReader in) throws MalformedException {
         int number = in.int8("question");
         for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT, PEERS)) {
             if (known.number == number) {
-                return new EffectQueryTask<>(known, in.text("name"), PendingEffect.readId(in), state);
+                return new EffectQueryTask<>(known, in.text("name"), PendingEffect.readId(in), null);
             }
         }
         throw new MalformedException("question", number + " is not known here, update this node");
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.INQUIRE_EFFECTS;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
+    public Rpc<?, ?> rpc() {
+        return RPC;
     }
 
     @Override
@@ -162,20 +156,12 @@ public record EffectQueryTask<T>(
 
     @Override
     public void writeResult(T result, ByteWriter out) {
-        question.writer.accept(result, out);
+        question.format.write(result, out);
     }
 
     @Override
-    public T readResult(ByteReader in) throws MalformedException {
-        return question.reader.read(in);
-    }
-
-    private static List<String> readNames(ByteReader in) throws MalformedException {
-        List<String> names = new ArrayList<>();
-        for (int left = in.count("names", 1); left > 0; left--) {
-            names.add(in.text("name"));
-        }
-        return names;
+    public T readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
+        return question.format.read(in);
     }
 
     private static List<PendingTimer> listTimers(EffectState state, EffectQueryTask<?> task) {
@@ -183,20 +169,5 @@ public record EffectQueryTask<T>(
                 .map(timer -> new PendingTimer(
                         TimerNameCodec.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
                 .toList();
-    }
-
-    private static void writeTimers(List<PendingTimer> timers, ByteWriter out) {
-        out.int32(timers.size());
-        timers.forEach(timer -> PendingEffect.writeId(
-                timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())));
-    }
-
-    private static List<PendingTimer> readTimers(ByteReader in) throws MalformedException {
-        List<PendingTimer> timers = new ArrayList<>();
-        for (int left = in.count("timers", 1); left > 0; left--) {
-            timers.add(new PendingTimer(
-                    in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingEffect.readId(in)));
-        }
-        return timers;
     }
 }

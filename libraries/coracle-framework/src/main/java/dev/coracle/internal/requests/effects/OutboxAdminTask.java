@@ -6,9 +6,12 @@ import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
-import dev.coracle.internal.requests.retry.LeaderTask;
+import dev.coracle.internal.foundation.bytes.WireFormat;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.effects.PendingEffect;
 import dev.coracle.internal.state.machine.EntryEnvelope;
 import dev.coracle.node.Reply;
@@ -27,7 +30,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record OutboxAdminTask(
         Action action, String name, EffectId id, @Nullable OutboxAdminRequestHandler control)
-        implements LeaderTask<EffectsStatus> {
+        implements DeclaredTask<OutboxAdminTask, EffectsStatus> {
+    public static final Rpc<OutboxAdminTask, EffectsStatus> RPC = Rpc.of(
+                    82,
+                    Role.ADMINISTRATOR,
+                    Purpose.OPERATION,
+                    new WireFormat<>(OutboxAdminTask::writeAction, OutboxAdminTask::read),
+                    EffectReportCodec.STATUS)
+            .retried(Rpc.Retry.ON_TIMEOUT);
+
     /** The actions. The constants' names are part of the wire format. */
     public enum Action {
         STATUS,
@@ -54,32 +65,25 @@ public record OutboxAdminTask(
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.EFFECTS;
+    public Rpc<OutboxAdminTask, EffectsStatus> rpc() {
+        return RPC;
     }
 
-    @Override
-    public boolean isIdempotent() {
-        return true;
+    public OutboxAdminTask handledBy(OutboxAdminRequestHandler handler) {
+        return new OutboxAdminTask(action, name, id, handler);
     }
 
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
+    private void writeAction(ByteWriter out) {
         PendingEffect.writeId(id, out.text(action.name()).text(name));
     }
 
-    public static OutboxAdminTask read(ByteReader in, OutboxAdminRequestHandler admin) throws MalformedException {
+    private static OutboxAdminTask read(ByteReader in) throws MalformedException {
         String text = in.text("action");
         Action action = Stream.of(Action.values())
                 .filter(known -> known.name().equals(text))
                 .findFirst()
                 .orElseThrow(() -> new MalformedException("action", "unsupported by this version; update this node"));
-        return new OutboxAdminTask(action, in.text("name"), PendingEffect.readId(in), admin);
+        return new OutboxAdminTask(action, in.text("name"), PendingEffect.readId(in), null);
     }
 
     @Override
@@ -97,15 +101,5 @@ public record OutboxAdminTask(
                 handler.perform(this, deadlineNanos, reply);
             }
         });
-    }
-
-    @Override
-    public void writeResult(EffectsStatus status, ByteWriter out) {
-        EffectReportCodec.write(status, out);
-    }
-
-    @Override
-    public EffectsStatus readResult(ByteReader in) throws MalformedException {
-        return EffectReportCodec.readStatus(in);
     }
 }

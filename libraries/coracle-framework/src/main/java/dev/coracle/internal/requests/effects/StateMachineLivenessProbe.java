@@ -1,10 +1,8 @@
 package dev.coracle.internal.requests.effects;
 
 import dev.coracle.Member;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.Caller;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +20,7 @@ public final class StateMachineLivenessProbe {
     private final Caller caller;
     private final EffectEntryProposer proposals;
 
-    private List<CompletableFuture<byte[]>> replies = List.of();
+    private List<CompletableFuture<Long>> replies = List.of();
     private long askedTerm;
     private long askedNanos;
 
@@ -45,10 +43,9 @@ public final class StateMachineLivenessProbe {
     private void ask(long term) {
         askedTerm = term;
         askedNanos = proposals.timing().nanoTime();
-        byte[] request = new ByteWriter().int64(1).int64(VALIDITY.toNanos()).toByteArray();
+        var request = new MemberRpcs.AwaitApplied(1, VALIDITY.toNanos(), null, null, null);
         replies = voters().filter(member -> member.id() != proposals.node().id())
-                .map(member ->
-                        RpcClientUtils.send(caller, 0, member.address(), CallKind.AWAIT_APPLIED, request, VALIDITY))
+                .map(member -> MemberRpcs.AWAIT_APPLIED.call(caller, 0, member.address(), request, VALIDITY))
                 .toList();
     }
 

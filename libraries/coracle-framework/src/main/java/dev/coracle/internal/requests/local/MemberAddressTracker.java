@@ -1,10 +1,9 @@
 package dev.coracle.internal.requests.local;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.MemberTable;
@@ -171,27 +170,18 @@ public final class MemberAddressTracker implements GroupAddressBook {
      */
     public CompletableFuture<Long> memberAt(String address) {
         long clusterId = directory.member().clusterId();
-        CompletableFuture<byte[]> reply;
-        try {
-            reply = network.call(address, CallKind.IDENTIFY.number(), new byte[0], TIMEOUT);
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.completedFuture(0L);
-        }
-        return reply.handle((bytes, error) -> {
-            if (error != null) {
-                return 0L;
-            }
-            try {
-                RemoteMemberIdentity found = RemoteMemberIdentity.read(new ByteReader(bytes));
-                MemberTable.Details known = membership.get().table().member(found.id());
-                long incarnation = known == null ? 0 : known.incarnation();
-                boolean ours = found.clusterId() == clusterId
-                        && RemoteMemberIdentity.refusal(found.id(), incarnation, found.incarnation()) == null;
-                return ours ? found.id() : 0L;
-            } catch (MalformedException e) {
-                return 0L;
-            }
-        });
+        return MemberRpcs.IDENTIFY
+                .call(network, 0, address, VoidResult.DONE, TIMEOUT)
+                .handle((found, error) -> {
+                    if (error != null) {
+                        return 0L;
+                    }
+                    MemberTable.Details known = membership.get().table().member(found.id());
+                    long incarnation = known == null ? 0 : known.incarnation();
+                    boolean ours = found.clusterId() == clusterId
+                            && RemoteMemberIdentity.refusal(found.id(), incarnation, found.incarnation()) == null;
+                    return ours ? found.id() : 0L;
+                });
     }
 
     // ---- reachability

@@ -9,7 +9,7 @@ import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -68,21 +68,16 @@ final class AppliedIndexBarrier {
         }
         for (Member other : others) {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
-            byte[] request =
-                    RpcClientUtils.awaitAppliedRequest(other.id(), index, RetryingRequest.forwardedTimeout(leftNanos));
-            try {
-                var unused = caller.call(
-                                other.address(), CallKind.AWAIT_APPLIED.number(), request, Duration.ofNanos(leftNanos))
-                        .whenComplete((response, error) -> {
-                            if (error != null) {
-                                fail(other, RpcClientUtils.failure(error, RawNode.NONE));
-                            } else if (pending.decrementAndGet() == 0) {
-                                reply.done(VoidResult.DONE);
-                            }
-                        });
-            } catch (IllegalArgumentException e) {
-                fail(other, ReplyCallbackFactory.refused(String.valueOf(e.getMessage())));
-            }
+            var request = MemberRpcs.AwaitApplied.at(other.id(), index, RetryingRequest.forwardedTimeout(leftNanos));
+            var unused = MemberRpcs.AWAIT_APPLIED
+                    .call(caller, 0, other.address(), request, Duration.ofNanos(leftNanos))
+                    .whenComplete((response, error) -> {
+                        if (error != null) {
+                            fail(other, RpcClientUtils.failure(error, RawNode.NONE));
+                        } else if (pending.decrementAndGet() == 0) {
+                            reply.done(VoidResult.DONE);
+                        }
+                    });
         }
     }
 

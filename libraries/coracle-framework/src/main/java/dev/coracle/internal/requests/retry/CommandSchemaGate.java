@@ -1,11 +1,12 @@
 package dev.coracle.internal.requests.retry;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.Codec;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.foundation.records.ForeignDecoder;
 import dev.coracle.internal.foundation.records.SchemaConflict;
@@ -14,9 +15,10 @@ import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.GroupAddressBook;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.ReceiverIdCheck;
-import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.effects.EffectLogEntry;
 import dev.coracle.internal.state.effects.MessagePayload;
 import dev.coracle.internal.state.machine.EntryEnvelope;
@@ -26,7 +28,6 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -44,6 +45,13 @@ import org.jspecify.annotations.Nullable;
  * changes only at a restart, so nothing is polled. Commands are inspected only while some member's schema differs.
  */
 public final class CommandSchemaGate {
+    /** Sends the schema of the sender's commands, and returns the receiver's. */
+    public static final Rpc<Offer, byte[]> EXCHANGE =
+            Rpc.of(27, Role.MEMBER, Purpose.OPERATION, fieldsOf(Offer.class), REST);
+
+    public record Offer(
+            long sender, byte[] schema, @Nullable Long receiver) implements AddressedRequest {}
+
     /** The number of attempts to reach a member other than the leader. The first may use a dead connection. */
     private static final int ATTEMPTS = 3;
 
@@ -132,9 +140,7 @@ public final class CommandSchemaGate {
         if (address == null) {
             return CompletableFuture.completedFuture(false);
         }
-        byte[] request =
-                ReceiverIdCheck.append(new ByteWriter().int64(node.id()).bytes(encoded()), member);
-        return RpcClientUtils.send(caller, 0, address, CallKind.EXCHANGE_SCHEMA, request, GroupAddressBook.TIMEOUT)
+        return EXCHANGE.call(caller, 0, address, new Offer(node.id(), encoded(), member), GroupAddressBook.TIMEOUT)
                 .handle((reply, error) -> {
                     if (error == null) {
                         record(member, reply);
@@ -143,14 +149,10 @@ public final class CommandSchemaGate {
                 });
     }
 
-    /** Handles another member's {@link CallKind#EXCHANGE_SCHEMA}. */
-    public void handle(ByteReader in, Responder responder) throws MalformedException {
-        long sender = in.int64("sender");
-        byte[] theirs = in.bytes("schema");
-        if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
-            record(sender, theirs);
-            responder.answer(encoded());
-        }
+    /** Records another member's schema, and returns this member's. */
+    public byte[] answer(Offer offer) {
+        record(offer.sender, offer.schema);
+        return encoded();
     }
 
     private byte[] encoded() {

@@ -5,8 +5,9 @@ import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.foundation.records.LenientResultDecoder;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the leader for the schema of its result type.
@@ -15,18 +16,8 @@ import dev.coracle.node.Reply;
  */
 public record FetchResultSchemaTask(Codec<?> results) implements LeaderTask<CodecSchema> {
     @Override
-    public CallKind kind() {
-        return CallKind.RESULT_SHAPE;
-    }
-
-    @Override
-    public boolean isIdempotent() {
-        return true;
-    }
-
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
+    public Rpc<?, ?> rpc() {
+        return FetchSchemaTask.RPC;
     }
 
     @Override
@@ -43,7 +34,7 @@ public record FetchResultSchemaTask(Codec<?> results) implements LeaderTask<Code
     }
 
     @Override
-    public CodecSchema readResult(ByteReader in) {
+    public CodecSchema readResult(ByteReader in, @Nullable CodecSchema written) {
         return CodecSchema.decode(in.rest());
     }
 }

@@ -4,8 +4,8 @@ import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.records.CodecSchema;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
@@ -16,19 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the result type
  */
 public interface LeaderTask<T extends @Nullable Object> {
-    /** Returns the RPC type with which the task is sent to the leader. */
-    CallKind kind();
+    /** Returns the RPC with which the task is sent to the leader. {@link LeaderTaskCodec} wraps its request and response. */
+    Rpc<?, ?> rpc();
 
     /** Returns whether the task can safely be retried after an unknown outcome. */
-    boolean isIdempotent();
+    default boolean isIdempotent() {
+        return rpc().retry() != Rpc.Retry.NEVER;
+    }
 
-    /**
-     * Returns whether each attempt has its own timeout, so that one unresponsive member or isolated leader does not use
-     * up all the time until the deadline. This is useful only if the task {@linkplain #isIdempotent is idempotent},
-     * because the outcome of a timed-out attempt is unknown.
-     */
+    /** Returns whether each attempt has its own timeout; see {@link Rpc.Retry#ON_TIMEOUT}. */
     default boolean hasTryTimeout() {
-        return false;
+        return rpc().retry() == Rpc.Retry.ON_TIMEOUT;
     }
 
     /** Returns whether the task changes no state, in which case the outcome of earlier attempts does not matter. */
@@ -85,14 +83,10 @@ public interface LeaderTask<T extends @Nullable Object> {
 
     void writeResult(T result, ByteWriter out);
 
-    T readResult(ByteReader in) throws MalformedException;
-
     /**
      * Decodes a result that may have been written by a different version of the application.
      *
      * @param written the schema of the codec that wrote the result, or null if it is unknown
      */
-    default T readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
-        return readResult(in);
-    }
+    T readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException;
 }

@@ -8,7 +8,7 @@ import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.local.PendingLearnerPromotions;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.internal.state.machine.ReplicatedState;
 import dev.coracle.node.Clock;
@@ -102,12 +102,8 @@ public record LeaderTaskContext(
     }
 
     /** Calls another node. A malformed address fails the call. */
-    public CompletableFuture<byte[]> call(String address, CallKind kind, byte[] request, Duration timeout) {
-        try {
-            return caller.call(address, kind.number(), request, timeout);
-        } catch (IllegalArgumentException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+    public <Q, R> CompletableFuture<R> call(Rpc<Q, R> rpc, String address, Q request, Duration timeout) {
+        return rpc.call(caller, 0, address, request, timeout);
     }
 
     /**

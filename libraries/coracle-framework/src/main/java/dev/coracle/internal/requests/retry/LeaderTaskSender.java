@@ -42,10 +42,10 @@ public final class LeaderTaskSender {
             Caller caller, long clusterId, String address, LeaderTask<?> task, byte[] request, long leftNanos) {
         Duration timeout = Duration.ofNanos(leftNanos);
         if (!task.isBundled()) {
-            return RpcClientUtils.send(caller, clusterId, address, task.kind(), request, timeout);
+            return RpcClientUtils.send(caller, clusterId, address, task.rpc(), request, timeout);
         }
         try {
-            return caller.callInBundle(clusterId, address, task.kind().number(), request, timeout);
+            return caller.callInBundle(clusterId, address, task.rpc().number(), request, timeout);
         } catch (IllegalArgumentException e) {
             return RpcClientUtils.invalidAddress(address, e);
         }

@@ -120,7 +120,7 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
                     "the address of " + MemberIds.nameOf(leader) + " is not known yet"));
             return;
         }
-        String refusal = attempt.task().kind().usesCodecs() ? schemaRefusal.get() : null;
+        String refusal = attempt.task().rpc().usesCodecs() ? schemaRefusal.get() : null;
         if (refusal != null) {
             attempt.giveUp(ReplyCallbackFactory.refused(refusal));
             return;

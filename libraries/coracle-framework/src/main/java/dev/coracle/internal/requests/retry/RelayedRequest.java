@@ -2,10 +2,11 @@ package dev.coracle.internal.requests.retry;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
+import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
@@ -99,13 +100,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
                             worker,
                             order,
                             StaggeredFailoverCaller.STEP_NANOS,
-                            address -> RpcClientUtils.send(
-                                            caller,
-                                            0,
-                                            address,
-                                            CallKind.DIALECT,
-                                            new byte[0],
-                                            Duration.ofNanos(timeoutNanos))
+                            address -> MemberRpcs.DIALECT
+                                    .call(caller, 0, address, VoidResult.DONE, Duration.ofNanos(timeoutNanos))
                                     .handle((reply, error) -> address))
                     .thenAccept(this::send);
         }
@@ -119,7 +115,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         long timeoutNanos = Math.max(1, timeoutNanos());
         byte[] request = LeaderTaskCodec.request(task, true, RetryingRequest.forwardedTimeout(timeoutNanos));
         try {
-            var unused = caller.call(address, task.kind().number(), request, Duration.ofNanos(timeoutNanos))
+            var unused = caller.call(address, task.rpc().number(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
         } catch (IllegalArgumentException e) {
             retry(ReplyCallbackFactory.refused(String.valueOf(e.getMessage())), address);

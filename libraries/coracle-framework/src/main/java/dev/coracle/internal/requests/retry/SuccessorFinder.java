@@ -1,8 +1,7 @@
 package dev.coracle.internal.requests.retry;
 
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.settings.MemberTiming;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.NodeView;
 import dev.coracle.raft.RawNode;
@@ -163,10 +162,9 @@ public final class SuccessorFinder {
         if (address == null) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
-        byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos, leaderStops);
-        return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
-                .thenApply(RpcClientUtils.decoding(
-                        address, reply -> OptionalLong.of(new ByteReader(reply).int64("priority"))))
+        var request = new MemberRpcs.AwaitApplied(index, timeoutNanos, voter, true, leaderStops);
+        return local.call(MemberRpcs.AWAIT_APPLIED, address, request, Duration.ofNanos(timeoutNanos))
+                .thenApply(OptionalLong::of)
                 // A voter that runs raftify lacks the call, and qualifies.
                 .exceptionally(error -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
                         ? OptionalLong.of(priority())

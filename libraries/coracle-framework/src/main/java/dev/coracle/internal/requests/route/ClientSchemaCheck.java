@@ -62,7 +62,7 @@ final class ClientSchemaCheck {
             return true;
         }
         Verdict known = verdict;
-        if (!attempt.task().kind().usesCodecs() || (known.leader != null && known.leader.isAt(destination))) {
+        if (!attempt.task().rpc().usesCodecs() || (known.leader != null && known.leader.isAt(destination))) {
             return true;
         }
         // A stale query that one member declines goes to another, which may run a different version.

@@ -2,8 +2,6 @@ package dev.coracle.internal.requests.route;
 
 import dev.coracle.internal.requests.command.QueryTask;
 import dev.coracle.internal.requests.retry.LeaderTask;
-import dev.coracle.internal.requests.rpc.CallKind;
-import dev.coracle.internal.requests.rpc.FollowerTerm;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RoleName;
@@ -21,7 +19,9 @@ final class FollowerTermAttacher {
 
     /** Returns the task to send in one attempt, which is {@code task} itself unless the term can be attached. */
     LeaderTask<?> attach(LeaderTask<?> task, RequestDestination destination) {
-        if (!(task instanceof QueryTask<?> query) || query.kind() != CallKind.QUERY || destination.relays()) {
+        if (!(task instanceof QueryTask<?> query)
+                || query.rpc().number() != QueryTask.QUERY.number()
+                || destination.relays()) {
             return task;
         }
         RaftNode node = locator.localNode(destination.target().clusterId);
@@ -32,8 +32,8 @@ final class FollowerTermAttacher {
         if (view.role() != RoleName.FOLLOWER || destination.leaderOf(view.leader()) != destination.leader()) {
             return task;
         }
-        FollowerTerm sender = new FollowerTerm(node.id(), view.term());
+
         // Check for a stop after reading the view. A stopped node may have been restarted and be in a later term.
-        return node.hasStopped() ? task : query.sentBy(sender);
+        return node.hasStopped() ? task : query.sentBy(node.id(), view.term());
     }
 }

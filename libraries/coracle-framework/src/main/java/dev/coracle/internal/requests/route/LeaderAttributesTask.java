@@ -3,11 +3,13 @@ package dev.coracle.internal.requests.route;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.MemberAttributes;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
+import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -15,9 +17,10 @@ import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Gets the attributes of a group's leader. Any member responds to {@link CallKind#MEMBERS}, so the sender converts the
+ * Gets the attributes of a group's leader. Any member responds to {@link MemberRpcs#MEMBERS}, so the sender converts the
  * response to that of a task. A {@link RemoteRequestRouter} then follows the leader as for any other request.
  */
 public record LeaderAttributesTask() implements LeaderTask<Map<String, String>> {
@@ -25,8 +28,13 @@ public record LeaderAttributesTask() implements LeaderTask<Map<String, String>> 
     CompletableFuture<byte[]> send(RequestDestination destination, long leftNanos) {
         RequestTargetMember target = destination.target();
         String address = target.peer.address;
-        return MemberAttributes.request(
-                        target.caller, target.clusterId, RawNode.NONE, address, Duration.ofNanos(leftNanos))
+        return MemberRpcs.MEMBERS
+                .call(
+                        target.caller,
+                        target.clusterId,
+                        address,
+                        new MemberRpcs.Receiver(RawNode.NONE),
+                        Duration.ofNanos(leftNanos))
                 .thenApply(reply -> {
                     long leader = reply.list().leader();
                     boolean leads =
@@ -41,8 +49,8 @@ public record LeaderAttributesTask() implements LeaderTask<Map<String, String>> 
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.MEMBERS;
+    public Rpc<?, ?> rpc() {
+        return MemberRpcs.MEMBERS;
     }
 
     @Override
@@ -72,11 +80,11 @@ public record LeaderAttributesTask() implements LeaderTask<Map<String, String>> 
 
     @Override
     public void writeResult(Map<String, String> result, ByteWriter out) {
-        MemberAttributes.write(result, out);
+        MemberAttributes.VALUES.write(result, out);
     }
 
     @Override
-    public Map<String, String> readResult(ByteReader in) throws MalformedException {
-        return MemberAttributes.read(in);
+    public Map<String, String> readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
+        return MemberAttributes.VALUES.read(in);
     }
 }

@@ -55,7 +55,7 @@ final class StaleReadLocator implements LeaderLocator {
         if (last != null
                 && isUsable
                 && (nowNanos - last.sinceNanos < REVIEW_NANOS
-                        || !attempt.task().kind().isQuery())) {
+                        || !attempt.task().rpc().isQuery())) {
             return last;
         }
         List<RequestTargetMember> replicas = leaders.replicas();

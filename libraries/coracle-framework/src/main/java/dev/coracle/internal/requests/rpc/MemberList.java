@@ -6,11 +6,10 @@ import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.bytes.Checksums;
 import dev.coracle.raft.RawNode;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The response to {@link CallKind#MEMBERS}: the cluster's members, its leader, and the responding member's status.
+ * The response to {@code MEMBERS}: the cluster's members, its leader, and the responding member's status.
  *
  * @param leader the leader's ID, or {@link RawNode#NONE} if unknown
  * @param cluster the cluster's ID and name
@@ -30,13 +29,7 @@ public record MemberList(
         long term,
         long slowQuery,
         boolean pinning) {
-    private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
-
-    /**
-     * The minimum number of bytes that one member takes in the response. They hold the member's ID, its role and the
-     * length of its address.
-     */
-    private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
+    private static final List<Member.Role> ROLES = List.of(Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER);
 
     /** Returns the leader's address, or an empty string if unknown. */
     public String leaderAddress() {
@@ -52,31 +45,22 @@ public record MemberList(
         return (query.length + 1L) << Integer.SIZE | Integer.toUnsignedLong(Checksums.of(query));
     }
 
-    public byte[] encode() {
-        return writeMembers(members, new ByteWriter().int64(leader))
+    ByteWriter write(ByteWriter out) {
+        return writeMembers(members, out.int64(leader))
                 .int64(cluster.id())
                 .text(cluster.name())
                 .bool(wrapsResults)
                 .text(kind)
                 .int64(term)
                 .int64(slowQuery)
-                .bool(pinning)
-                .toByteArray();
-    }
-
-    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
-    static MemberList decode(byte[] bytes) throws MalformedException {
-        return read(new ByteReader(bytes));
+                .bool(pinning);
     }
 
     static MemberList read(ByteReader in) throws MalformedException {
-        long leader = in.int64("leader");
-        List<Member> members = readMembers(in);
-        ClusterIdentity cluster = new ClusterIdentity(in.int64("clusterId"), in.text("clusterName"));
         return new MemberList(
-                leader,
-                members,
-                cluster,
+                in.int64("leader"),
+                readMembers(in),
+                new ClusterIdentity(in.int64("clusterId"), in.text("clusterName")),
                 in.bool("wrapsResults"),
                 in.text("kind"),
                 in.int64("term"),
@@ -85,25 +69,22 @@ public record MemberList(
     }
 
     public static ByteWriter writeMembers(List<Member> members, ByteWriter out) {
-        out.int32(members.size());
-        for (Member member : members) {
-            out.int64(member.id()).int8(List.of(ROLES).indexOf(member.role())).text(member.address());
-        }
-        return out;
+        return out.list(
+                members,
+                (member, each) -> each.int64(member.id())
+                        .int8(ROLES.indexOf(member.role()))
+                        .text(member.address()));
     }
 
-    public static List<Member> readMembers(ByteReader in) throws MalformedException {
-        List<Member> members = new ArrayList<>();
-        for (int i = in.count("members", MIN_BYTES); i > 0; i--) {
+    public static List<Member> readMembers(ByteReader all) throws MalformedException {
+        return List.copyOf(all.list("members", in -> {
             long id = in.int64("id");
-            int role = in.int8("role");
-            ByteReader.require(role < ROLES.length, "role", role + " is not known here");
+            Member.Role role = in.oneOf("role", ROLES);
             ByteReader.require(
                     id != 0 && !RawNode.isLocalThread(id),
                     "id",
                     Long.toUnsignedString(id) + " is not a valid member id");
-            members.add(new Member(id, in.text("address"), ROLES[role]));
-        }
-        return List.copyOf(members);
+            return new Member(id, in.text("address"), role);
+        }));
     }
 }

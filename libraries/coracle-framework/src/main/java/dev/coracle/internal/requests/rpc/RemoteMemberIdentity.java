@@ -1,9 +1,9 @@
 package dev.coracle.internal.requests.rpc;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
+
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,24 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param incarnation identifies the member's data directory
  */
 public record RemoteMemberIdentity(long clusterId, long id, long incarnation) {
-    public byte[] encode() {
-        return write(new ByteWriter()).toByteArray();
-    }
-
-    public ByteWriter write(ByteWriter out) {
-        return out.int64(clusterId).int64(id).int64(incarnation);
-    }
-
-    public static RemoteMemberIdentity read(ByteReader in) throws MalformedException {
-        RemoteMemberIdentity identity = readFrom(in);
-        in.end("identity");
-        return identity;
-    }
-
-    /** Reads an identity like {@link #read}, but allows trailing bytes. */
-    public static RemoteMemberIdentity readFrom(ByteReader in) throws MalformedException {
-        return new RemoteMemberIdentity(in.int64("clusterId"), in.int64("id"), in.int64("incarnation"));
-    }
+    public static final WireFormat<RemoteMemberIdentity> FORMAT =
+            fieldsOf(RemoteMemberIdentity.class).exact("identity");
 
     /**
      * Checks a member's data directory ID (incarnation) against the recorded one.

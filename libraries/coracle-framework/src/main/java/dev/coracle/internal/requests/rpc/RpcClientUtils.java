@@ -1,7 +1,6 @@
 package dev.coracle.internal.requests.rpc;
 
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -35,11 +34,11 @@ public final class RpcClientUtils {
      *     client's default is no particular cluster
      */
     public static CompletableFuture<byte[]> send(
-            Caller caller, long clusterId, String address, CallKind kind, byte[] request, Duration timeout) {
+            Caller caller, long clusterId, String address, Rpc<?, ?> rpc, byte[] request, Duration timeout) {
         try {
             return clusterId == 0
-                    ? caller.call(address, kind.number(), request, timeout)
-                    : caller.call(clusterId, address, kind.number(), request, timeout);
+                    ? caller.call(address, rpc.number(), request, timeout)
+                    : caller.call(clusterId, address, rpc.number(), request, timeout);
         } catch (IllegalArgumentException e) {
             return invalidAddress(address, e);
         }
@@ -54,29 +53,9 @@ public final class RpcClientUtils {
     /** Asks a member for the cluster's members and current leader. */
     public static CompletableFuture<MemberList> members(
             Caller caller, long clusterId, String address, Duration timeout) {
-        return send(caller, clusterId, address, CallKind.MEMBERS, new byte[0], timeout)
-                .thenApply(decoding(address, MemberList::decode));
-    }
-
-    /** Encodes a {@link CallKind#AWAIT_APPLIED} request. */
-    public static byte[] awaitAppliedRequest(long receiver, long index, long timeoutNanos) {
-        return ReceiverIdCheck.append(new ByteWriter().int64(index).int64(timeoutNanos), receiver);
-    }
-
-    /**
-     * Encodes a {@link CallKind#AWAIT_APPLIED} request that the receiver refuses unless it is healthy and its
-     * application is running. Older releases check only the application, or ignore the final flags.
-     *
-     * @param leaderStops whether the sender may hand over to the receiver even if the probe fails
-     */
-    public static byte[] successorProbeRequest(long receiver, long index, long timeoutNanos, boolean leaderStops) {
-        return new ByteWriter()
-                .int64(index)
-                .int64(timeoutNanos)
-                .int64(receiver)
-                .bool(true)
-                .bool(leaderStops)
-                .toByteArray();
+        return MemberRpcs.MEMBERS
+                .call(caller, clusterId, address, new MemberRpcs.Receiver(null), timeout)
+                .thenApply(MemberAttributes::list);
     }
 
     /** Adapts a decoder for {@code thenApply}. A malformed response fails the future with an {@link IOException}. */

@@ -2,8 +2,6 @@ package dev.coracle.internal.requests.version;
 
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.requests.retry.LeaderRequestRouter;
 import dev.coracle.internal.requests.retry.RetryingRequest;
@@ -52,9 +50,9 @@ public final class CommandVersionGate {
         return new CommandVersionGate(route, RaiseMinimumVersionTask.OF_CLIENT, clusterId, null);
     }
 
-    /** Decodes another process's request to raise the minimum version that all members must run. */
-    public RaiseMinimumVersionTask readTask(ByteReader in) throws MalformedException {
-        return RaiseMinimumVersionTask.read(in, leader);
+    /** Returns the task for another process's request to raise the minimum version that all members must run. */
+    public RaiseMinimumVersionTask taskFor(CompatibilityVersion version) {
+        return new RaiseMinimumVersionTask(version, leader);
     }
 
     /**

@@ -6,20 +6,19 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
-import dev.coracle.internal.foundation.bytes.ByteReader;
-import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.foundation.world.BlockingWaitUtils;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.requests.retry.NewMemberCompatibilityCheck;
+import dev.coracle.internal.requests.rpc.AddressedRequest;
+import dev.coracle.internal.requests.rpc.RpcResponder;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
-import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -134,12 +133,12 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     }
 
     /** Handles a {@link MemberVersionRpc} from another member. */
-    public void handle(ByteReader in, CallHandler.Responder responder) throws MalformedException {
+    public void handle(MemberVersionRpc.Request request, RpcResponder<MemberVersionRpc.Answer> responder) {
         long id = directory.member().id();
-        if (in.int64("id") != id) {
-            responder.refuse(MemberIds.nameOf(id) + " listens there");
+        if (request.id() != id) {
+            responder.refuse(AddressedRequest.mistaken(id));
         } else {
-            var unused = raise(CompatibilityVersion.read(in)).thenAccept(answer -> responder.answer(answer.encode()));
+            var unused = raise(request.floor()).thenAccept(responder::answer);
         }
     }
 

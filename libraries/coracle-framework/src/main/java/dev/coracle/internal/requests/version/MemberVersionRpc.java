@@ -4,12 +4,15 @@ import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
@@ -22,10 +25,22 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the {@link CallKind#VERSION} call, which asks a node for its version. The call can also raise the minimum
+ * Asks a node for its version. The call can also raise the minimum
  * version in the node's {@link DataDirectoryDowngradeGuard}. Both sides ignore trailing bytes.
  */
 public final class MemberVersionRpc {
+    public static final Rpc<Request, Answer> RPC = Rpc.of(
+            50,
+            Role.MEMBER,
+            Purpose.OPERATION,
+            new WireFormat<>(
+                    (request, out) -> request.floor.write(out.int64(request.id)),
+                    in -> new Request(in.int64("id"), CompatibilityVersion.read(in))),
+            new WireFormat<>(Answer::write, Answer::read));
+
+    /** The receiver's ID, and the minimum version that it should record. */
+    public record Request(long id, CompatibilityVersion floor) {}
+
     /**
      * The number of attempts per call. Three are needed because the first two calls to a restarted node may each use a
      * dead connection.
@@ -52,14 +67,14 @@ public final class MemberVersionRpc {
             return new Answer(CompatibilityVersion.NONE, "does not answer (" + reason + ")");
         }
 
-        public byte[] encode() {
-            ByteWriter out =
-                    version.writeLevel(version.writeStated(new ByteWriter()).text(problem));
-            return (version.covers(CompatibilityVersion.LEVEL_11) ? out.int64(rollbackMillis) : out).toByteArray();
+        private void write(ByteWriter out) {
+            version.writeLevel(version.writeStated(out).text(problem));
+            if (version.covers(CompatibilityVersion.LEVEL_11)) {
+                out.int64(rollbackMillis);
+            }
         }
 
-        public static Answer decode(byte[] bytes) throws MalformedException {
-            ByteReader in = new ByteReader(bytes);
+        private static Answer read(ByteReader in) throws MalformedException {
             CompatibilityVersion stated = CompatibilityVersion.read(in);
             String problem = in.text("problem");
             CompatibilityVersion version = stated.readLevel(in);
@@ -98,18 +113,16 @@ public final class MemberVersionRpc {
         if (address == null) {
             return CompletableFuture.completedFuture(Answer.silent("its address is unknown"));
         }
-        byte[] request = floor.write(new ByteWriter().int64(id)).toByteArray();
-        CompletableFuture<Answer> answer = send(address, CallKind.VERSION, request, ATTEMPTS)
-                .thenApply(RpcClientUtils.decoding(address, Answer::decode))
+        CompletableFuture<Answer> answer = send(address, new Request(id, floor), ATTEMPTS)
                 .exceptionally(error -> Answer.silent(RpcClientUtils.text(error)));
         timer.schedule(() -> answer.complete(Answer.LATE), timeoutNanos());
         return answer;
     }
 
-    private CompletableFuture<byte[]> send(String address, CallKind kind, byte[] request, int attempts) {
-        return RpcClientUtils.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
+    private CompletableFuture<Answer> send(String address, Request request, int attempts) {
+        return RPC.call(caller, 0, address, request, Duration.ofNanos(timeoutNanos()))
                 .exceptionallyCompose(error -> attempts > 1 && RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
-                        ? send(address, kind, request, attempts - 1)
+                        ? send(address, request, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }
 

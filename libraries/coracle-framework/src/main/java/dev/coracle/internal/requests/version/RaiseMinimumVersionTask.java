@@ -1,13 +1,17 @@
 package dev.coracle.internal.requests.version;
 
+import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
+
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
+import dev.coracle.internal.requests.retry.DeclaredTask;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
-import dev.coracle.internal.requests.retry.LeaderTaskWithoutResult;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.rpc.Rpc;
+import dev.coracle.internal.requests.rpc.Rpc.Purpose;
+import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
@@ -17,7 +21,16 @@ import dev.coracle.raft.Check;
  *
  * @param leader the local handler that executes the task if this member is the leader; it is not sent over the network
  */
-public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leader) implements LeaderTaskWithoutResult {
+public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leader)
+        implements DeclaredTask<CompatibilityVersion, VoidResult> {
+    public static final Rpc<CompatibilityVersion, VoidResult> RPC = Rpc.of(
+                    51,
+                    Role.CLIENT,
+                    Purpose.PRECONDITION,
+                    new WireFormat<>(CompatibilityVersion::write, RaiseMinimumVersionTask::read),
+                    NOTHING)
+            .retried(Rpc.Retry.ON_TIMEOUT);
+
     /** The handler that executes a {@code RaiseMinimumVersionTask} on the leader. */
     public interface Leader {
         void require(CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply);
@@ -45,26 +58,16 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
     }
 
     @Override
-    public CallKind kind() {
-        return CallKind.REQUIRE_VERSION;
+    public Rpc<CompatibilityVersion, VoidResult> rpc() {
+        return RPC;
     }
 
     @Override
-    public boolean isIdempotent() {
-        return true;
+    public CompatibilityVersion request() {
+        return version;
     }
 
-    @Override
-    public boolean hasTryTimeout() {
-        return true;
-    }
-
-    @Override
-    public void write(ByteWriter out) {
-        version.write(out);
-    }
-
-    public static RaiseMinimumVersionTask read(ByteReader in, Leader leader) throws MalformedException {
+    private static CompatibilityVersion read(ByteReader in) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
         // Reject a format level below STATED_LEVEL, the lowest that a cluster can require. A lower requirement would
         // admit older members, which would then stop because they cannot decode the log entry that records the
@@ -73,7 +76,7 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
                 version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",
                 version.level() + " must be at least " + CompatibilityVersion.STATED_LEVEL);
-        return new RaiseMinimumVersionTask(version, leader);
+        return version;
     }
 
     @Override

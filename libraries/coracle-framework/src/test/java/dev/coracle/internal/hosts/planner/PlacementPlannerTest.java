@@ -13,6 +13,7 @@ import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.root.HostPlacementInfoCollector;
 import dev.coracle.internal.hosts.status.PlacementStatusCodec;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
@@ -373,9 +374,12 @@ class PlacementPlannerTest {
         failures.add(new FailedReplicaMove(1, 4, "a reason", true));
         apply(new Rearrange(planner().plan(Map.of()).due()));
         PlacementStatus status = status();
-        fuzz(status, PlacementStatusCodec.encode(status), PlacementStatusCodec::decode);
+        fuzz(status, PlacementStatusCodec.FORMAT.encode(status), PlacementStatusCodec.FORMAT::decode);
         HostPlacementInfo profile = survey().profiles().get(1L);
-        fuzz(profile, profile.encode(), HostPlacementInfo::decode);
+        fuzz(
+                profile,
+                HostPlacementInfoCollector.RPC.response().encode(profile),
+                HostPlacementInfoCollector.RPC.response()::decode);
     }
 
     @Test
@@ -385,19 +389,26 @@ class PlacementPlannerTest {
                 .toList();
         HostRoom room = new HostRoom(1_000 << 20, 120 << 20, -1);
 
-        var details = PlacementStatusCodec.decode(replies.get(0)).details();
+        var details = PlacementStatusCodec.FORMAT.decode(replies.get(0)).details();
         assertThat(details.rooms()).containsEntry(1L, room);
         assertThat(details.sizes()).containsEntry("carts/0", new GroupSize(30 << 20, 30 << 20));
         assertThat(details.zonesAtRisk()).containsOnlyKeys("a");
-        HostPlacementInfo profile = HostPlacementInfo.decode(replies.get(1));
+        HostPlacementInfo profile = HostPlacementInfoCollector.RPC.response().decode(replies.get(1));
         assertThat(profile.figures().room()).isEqualTo(room);
         assertThat(profile.failures()).containsExactly(new FailedReplicaMove(1, 4, "a reason", true));
         assertThat(profile.awaitingTasks()).isEmpty();
 
-        byte[] extended =
-                HexFormat.of().parseHex(HexFormat.of().formatHex(profile.encode()) + "000000010000000000000007");
-        assertThat(HostPlacementInfo.decode(extended).awaitingTasks()).containsExactly(7L);
-        assertThat(HostPlacementInfo.decode(extended).encode()).isEqualTo(extended);
+        byte[] extended = HexFormat.of()
+                .parseHex(HexFormat.of()
+                                .formatHex(HostPlacementInfoCollector.RPC
+                                        .response()
+                                        .encode(profile)) + "000000010000000000000007");
+        assertThat(HostPlacementInfoCollector.RPC.response().decode(extended).awaitingTasks())
+                .containsExactly(7L);
+        assertThat(HostPlacementInfoCollector.RPC
+                        .response()
+                        .encode(HostPlacementInfoCollector.RPC.response().decode(extended)))
+                .isEqualTo(extended);
     }
 
     private static <T> void fuzz(T value, byte[] encoded, RpcClientUtils.Decoder<T> decoder) {

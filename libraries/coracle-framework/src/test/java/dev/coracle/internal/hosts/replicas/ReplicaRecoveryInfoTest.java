@@ -2,6 +2,7 @@ package dev.coracle.internal.hosts.replicas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.internal.hosts.admin.GroupRecoverer;
 import dev.coracle.raft.EntryId;
 import java.util.HexFormat;
 import java.util.List;
@@ -19,7 +20,7 @@ class ReplicaRecoveryInfoTest {
         ReplicaRecoveryInfo facts = new ReplicaRecoveryInfo(
                 7, true, 5, new EntryId(4, 90), List.of(1L, 2L, 4L), "torn", 9, 88, List.of(1L, 2L, 3L));
 
-        assertThat(ReplicaRecoveryInfo.decode(bytes)).isEqualTo(facts);
-        assertThat(facts.encode()).isEqualTo(bytes);
+        assertThat(GroupRecoverer.REPLICA_FACTS.response().decode(bytes)).isEqualTo(facts);
+        assertThat(GroupRecoverer.REPLICA_FACTS.response().encode(facts)).isEqualTo(bytes);
     }
 }

@@ -19,8 +19,9 @@ import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.Network;
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.requests.command.ProposeInSessionTask;
+import dev.coracle.internal.requests.command.QueryTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -162,7 +163,7 @@ class ClientClusterTest {
     void aRestoredClusterIsFollowedButDoesNotDecideACommandInDoubt() throws Exception {
         CompletableFuture<Boolean> applied = new CompletableFuture<>();
         CompletableFuture<byte[]> lost = new CompletableFuture<>();
-        World world = answering((kind, answer) -> kind == CallKind.PROPOSE_IN_SESSION.number() && applied.complete(true)
+        World world = answering((kind, answer) -> kind == ProposeInSessionTask.RPC.number() && applied.complete(true)
                 ? lost
                 : CompletableFuture.completedFuture(answer));
         try (RaftClient<String, Long> client = FrameworkAccess.get().open(client(), world)) {
@@ -244,7 +245,7 @@ class ClientClusterTest {
                 CompletableFuture.failedFuture(new CallException(CallException.Kind.UNREACHABLE, true, "lost"));
         World world = answering((kind, answer) -> {
             // The journal refuses queries, which shows that a leader has run one.
-            if (kind != CallKind.QUERY.number()
+            if (kind != QueryTask.QUERY.number()
                     || !new String(answer, StandardCharsets.ISO_8859_1).contains("not support")) {
                 return CompletableFuture.completedFuture(answer);
             }
@@ -265,7 +266,7 @@ class ClientClusterTest {
         Cluster.handOver(first, first.id());
         AtomicInteger arrivals = new AtomicInteger();
         World world = answering(Set.of(address), (kind, answer) -> {
-            if (kind != CallKind.QUERY.number()) {
+            if (kind != QueryTask.QUERY.number()) {
                 return CompletableFuture.completedFuture(answer);
             }
             arrivals.incrementAndGet();

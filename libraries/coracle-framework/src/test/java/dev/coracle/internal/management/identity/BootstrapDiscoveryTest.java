@@ -12,7 +12,6 @@ import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.identity.BootstrapDiscovery.Outcome;
 import dev.coracle.internal.management.identity.BootstrapProbeResult.Configuration;
 import dev.coracle.internal.management.identity.BootstrapProbeResult.Founder;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.transport.tcp.CallException;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -93,14 +92,17 @@ class BootstrapDiscoveryTest {
     }
 
     private byte[] empty(String address, long incarnation) {
-        return new BootstrapProbeResult.Empty(configuration, address, incarnation, "", 11).encode();
+        return BootstrapProbeResult.RPC
+                .response()
+                .encode(new BootstrapProbeResult.Empty(configuration, address, incarnation, "", 11));
     }
 
     private byte[] member(long clusterId, long incarnationOfSelf) {
         List<Founder> founders = List.of(new Founder(self, incarnationOfSelf), new Founder(B, 2), new Founder(C, 3));
-        return new BootstrapProbeResult.InCluster(
-                        configuration, clusterId, configuration.addresses(), founders, List.of(), 0, false, 0)
-                .encode();
+        return BootstrapProbeResult.RPC
+                .response()
+                .encode(new BootstrapProbeResult.InCluster(
+                        configuration, clusterId, configuration.addresses(), founders, List.of(), 0, false, 0));
     }
 
     @Test
@@ -119,7 +121,9 @@ class BootstrapDiscoveryTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 11})
     void aClusterIsFoundedAtTheLowestLevelOfItsFounders(int level) throws Exception {
-        byte[] third = new BootstrapProbeResult.Empty(configuration, C, 3, "", level).encode();
+        byte[] third = BootstrapProbeResult.RPC
+                .response()
+                .encode(new BootstrapProbeResult.Empty(configuration, C, 3, "", level));
         var found = (Outcome.Found) search((address, round) -> address.equals(B) ? empty(B, 2) : third);
         assertThat(found.level()).isEqualTo(level);
     }
@@ -136,7 +140,7 @@ class BootstrapDiscoveryTest {
         assertThat(search((address, round) -> member(CLUSTER, directory.promisedIncarnation())))
                 .isInstanceOf(Outcome.Found.class);
         try (Caller decider = real.networks().caller(null)) {
-            decider.call(self, CallKind.PRESENCE.number(), new byte[] {1}, Cluster.PATIENCE)
+            decider.call(self, BootstrapProbeResult.RPC.number(), new byte[] {1}, Cluster.PATIENCE)
                     .join();
         }
         assertThat(search.decide()).isFalse();
@@ -154,9 +158,10 @@ class BootstrapDiscoveryTest {
     @Test
     void neitherAStrangerNorAProcessThatRefusesTheProbeIsJoined() throws Exception {
         List<String> others = List.of("x:1");
-        byte[] stranger = new BootstrapProbeResult.InCluster(
-                        new Configuration("default", others), 78, others, List.of(), List.of(), 0, false, 0)
-                .encode();
+        byte[] stranger = BootstrapProbeResult.RPC
+                .response()
+                .encode(new BootstrapProbeResult.InCluster(
+                        new Configuration("default", others), 78, others, List.of(), List.of(), 0, false, 0));
         assertThat(search((address, round) -> address.equals(C) ? null : round < 3 ? stranger : member(CLUSTER, 1)))
                 .isEqualTo(new Outcome.Join(List.of(B)));
     }
@@ -186,17 +191,21 @@ class BootstrapDiscoveryTest {
     @Test
     void theResponsesToAProbeKeepTheirBytes() throws Exception {
         Configuration given = new Configuration("n", List.of(B));
-        assertThat(BootstrapProbeResult.decode(HexFormat.of()
-                        .parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
-                .isEqualTo(new BootstrapProbeResult.Empty(given, C, 7, "x", 0));
+        assertThat(BootstrapProbeResult.RPC
+                        .response()
+                        .decode(HexFormat.of()
+                                .parseHex(
+                                        "01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
+                .isEqualTo(new BootstrapProbeResult.Empty(given, C, 7, "x", null));
 
         String reply = "02000000016e0000000100000003623a31000000000000004d" + "00000000"
                 + "0000000100000003623a310000000000000007" + "000000010000000000000004" + "0000000000000009" + "01"
                 + "0000000b";
         var member = new BootstrapProbeResult.InCluster(
                 given, CLUSTER, List.of(), List.of(new Founder(B, 7)), List.of(4L), 9, true, 11);
-        assertThat(HexFormat.of().formatHex(member.encode())).isEqualTo(reply);
-        assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(reply + "ff")))
+        assertThat(HexFormat.of().formatHex(BootstrapProbeResult.RPC.response().encode(member)))
+                .isEqualTo(reply);
+        assertThat(BootstrapProbeResult.RPC.response().decode(HexFormat.of().parseHex(reply + "ff")))
                 .isEqualTo(member);
     }
 

@@ -35,15 +35,16 @@ class FoundingLevelTest {
     void theRepliesToAProbeEndWithALevel() throws Exception {
         Configuration configuration = new Configuration("c", List.of());
         String empty = "01" + "0000000163" + "00000000" + "0000000161" + "0000000000000009" + "00000000";
-        assertThat(HEX.formatHex(new Empty(configuration, "a", 9, "", 11).encode()))
+        assertThat(HEX.formatHex(BootstrapProbeResult.RPC.response().encode(new Empty(configuration, "a", 9, "", 11))))
                 .isEqualTo(empty + LEVEL_11);
         assertThat(decode(empty + LEVEL_11)).isEqualTo(new Empty(configuration, "a", 9, "", 11));
-        assertThat(decode(empty)).isEqualTo(new Empty(configuration, "a", 9, "", 0));
+        assertThat(((Empty) decode(empty)).level()).isZero();
 
         String member = "02" + "0000000163" + "00000000" + "0000000000000007" + "00000000".repeat(3)
                 + "0000000000000005" + "01";
         InCluster founder = new InCluster(configuration, 7, List.of(), List.of(), List.of(), 5, true, 11);
-        assertThat(HEX.formatHex(founder.encode())).isEqualTo(member + LEVEL_11);
+        assertThat(HEX.formatHex(BootstrapProbeResult.RPC.response().encode(founder)))
+                .isEqualTo(member + LEVEL_11);
         assertThat(decode(member + LEVEL_11)).isEqualTo(founder);
         assertThat(((InCluster) decode(member)).foundingLevel()).isZero();
     }
@@ -66,7 +67,7 @@ class FoundingLevelTest {
     }
 
     private static BootstrapProbeResult decode(String hex) throws Exception {
-        return BootstrapProbeResult.decode(HEX.parseHex(hex));
+        return BootstrapProbeResult.RPC.response().decode(HEX.parseHex(hex));
     }
 
     private InitialMemberIdCheck beginAsFirstOfFive() {

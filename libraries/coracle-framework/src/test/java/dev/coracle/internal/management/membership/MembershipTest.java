@@ -24,11 +24,11 @@ import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.Network;
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.internal.management.identity.MemberConnectionAdmission;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.RelayedRequest;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.node.Disk;
@@ -293,7 +293,7 @@ class MembershipTest {
         cluster.in(onNetwork(
                 World.real(),
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind == CallKind.IDENTIFY_JOINER.number() && calls.incrementAndGet() <= 2) {
+                    if (kind == JoiningNodeInfo.RPC.number() && calls.incrementAndGet() <= 2) {
                         return CompletableFuture.failedFuture(new CallException(failure, false, "failed by the test"));
                     }
                     return network.call(address, kind, request, timeout);
@@ -435,7 +435,7 @@ class MembershipTest {
         World cutOff = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.JOIN.number()) {
+                    if (kind != JoinTask.RPC.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     lost.incrementAndGet();
@@ -468,8 +468,7 @@ class MembershipTest {
                                 real,
                                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
                                     CompletableFuture<byte[]> answer = network.call(address, kind, request, timeout);
-                                    boolean hold =
-                                            kind == CallKind.IDENTIFY_JOINER.number() && held.getAndIncrement() == 0;
+                                    boolean hold = kind == JoiningNodeInfo.RPC.number() && held.getAndIncrement() == 0;
                                     return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
                                 })));
         RaftBuilder<String, Long, Journal> builder = cluster.builder("b").join(first.raftAddress());
@@ -478,13 +477,13 @@ class MembershipTest {
         World mute = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.JOIN.number()) {
+                    if (kind != JoinTask.RPC.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     try {
                         ByteReader in = new ByteReader(request);
                         LeaderTaskCodec.Head.read(in);
-                        asked.complete(JoinTask.read(in));
+                        asked.complete(JoinTask.RPC.request().read(in));
                     } catch (ByteReader.MalformedException e) {
                         asked.completeExceptionally(e);
                     }
@@ -537,16 +536,21 @@ class MembershipTest {
         World onNetwork = onNetwork(
                 real,
                 network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                    if (kind != CallKind.CONFIRM_IDENTITY.number()) {
+                    if (kind != MemberConnectionAdmission.CONFIRM_IDENTITY.number()) {
                         return network.call(address, kind, request, timeout);
                     }
                     // The other member asks the same meanwhile, and what it is promised cannot be written; it never
                     // answers.
                     broken.set(true);
                     try {
-                        RemoteMemberIdentity own = RemoteMemberIdentity.read(new ByteReader(request));
-                        byte[] others = new RemoteMemberIdentity(own.clusterId(), 2, 7).encode();
-                        network.call(network.boundAddress(), CallKind.CONFIRM_IDENTITY.number(), others, timeout);
+                        RemoteMemberIdentity own = RemoteMemberIdentity.FORMAT.read(new ByteReader(request));
+                        byte[] others =
+                                RemoteMemberIdentity.FORMAT.encode(new RemoteMemberIdentity(own.clusterId(), 2, 7));
+                        network.call(
+                                network.boundAddress(),
+                                MemberConnectionAdmission.CONFIRM_IDENTITY.number(),
+                                others,
+                                timeout);
                     } catch (ByteReader.MalformedException e) {
                         return CompletableFuture.failedFuture(e);
                     }

@@ -16,10 +16,12 @@ class ReachabilityProbeTest {
     @Test
     void theFormatIsFixedAndAllowsNewFields() throws Exception {
         var result = new ReachabilityProbe.Result(List.of(3L), true, false);
-        assertThat(HEX.formatHex(ReachabilityProbe.request(List.of(3L), 2)))
+        assertThat(HEX.formatHex(
+                        ReachabilityProbe.RPC.request().encode(new ReachabilityProbe.Request(List.of(3L), 2L))))
                 .isEqualTo("00000001" + "0000000000000003" + "0000000000000002");
-        assertThat(HEX.formatHex(result.encode())).isEqualTo(RESPONSE);
-        assertThat(ReachabilityProbe.Result.decode(HEX.parseHex(RESPONSE + "07")))
+        assertThat(HEX.formatHex(ReachabilityProbe.RPC.response().encode(result)))
+                .isEqualTo(RESPONSE);
+        assertThat(ReachabilityProbe.RPC.response().decode(HEX.parseHex(RESPONSE + "07")))
                 .isEqualTo(result);
     }
 
@@ -27,7 +29,7 @@ class ReachabilityProbeTest {
     void aDamagedResponseIsDecodedOrRejected() {
         new Mutations("a probe's response", 1).read(HEX.parseHex(RESPONSE), 500, 1 << 20, bytes -> {
             try {
-                ReachabilityProbe.Result.decode(bytes);
+                ReachabilityProbe.RPC.response().decode(bytes);
                 return true;
             } catch (MalformedException e) {
                 return false;

@@ -9,6 +9,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
 import dev.coracle.Usage;
+import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
@@ -38,8 +39,8 @@ class MemberStatusRpcTest {
     }
 
     private static MemberReport report(long id, String hex) throws MalformedException {
-        return MemberStatusRpc.decode(
-                Member.voter(id, "host:" + id), HexFormat.of().parseHex(hex));
+        return MemberStatusRpc.read(
+                Member.voter(id, "host:" + id), new ByteReader(HexFormat.of().parseHex(hex)));
     }
 
     @Test
@@ -50,7 +51,8 @@ class MemberStatusRpcTest {
         assertThat(report.requiredLevel()).isEqualTo(10);
         assertThat(report.rollbackRemaining()).hasSeconds(1);
         assertThat(report.versionText()).isEqualTo("release 12, level 11, application 7");
-        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.RPC.response().encode(report)))
+                .isEqualTo(reply);
     }
 
     @ParameterizedTest
@@ -69,7 +71,8 @@ class MemberStatusRpcTest {
         assertThat(report.usage()).containsExactly(new Usage("x", 5, 8));
         assertThat(report.groups()).isEqualTo(new GroupCounts(9, 3, 1, 2, 4, 5));
         assertThat(report.advice()).containsExactly("y");
-        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply(onDisk));
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.RPC.response().encode(report)))
+                .isEqualTo(reply(onDisk));
     }
 
     @Test

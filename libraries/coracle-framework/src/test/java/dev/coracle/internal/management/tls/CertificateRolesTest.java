@@ -13,7 +13,7 @@ import dev.coracle.RaftException;
 import dev.coracle.Stock;
 import dev.coracle.TestCertificate;
 import dev.coracle.TlsFiles;
-import dev.coracle.internal.requests.rpc.CallKind;
+import dev.coracle.internal.requests.command.QueryTask;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,7 +195,9 @@ class CertificateRolesTest {
                         .mayAdminister()
                         .text())
                 .endsWith("[coracle:client]; use one with the URI coracle:administrator");
-        assertThat(new CertificateRoles(List.of()).mayCall(CallKind.QUERY).text())
+        assertThat(new CertificateRoles(List.of())
+                        .mayCall(QueryTask.QUERY.role())
+                        .text())
                 .endsWith("[]; use one with the URI coracle:client");
     }
 

@@ -22,16 +22,16 @@ class DigestMessagesTest {
     @Test
     void theWireFormatStays() throws Exception {
         StateDigestRequest request = new StateDigestRequest(2, 7, true, 9);
-        assertThat(request.encode()).isEqualTo(REQUEST);
-        assertThat(StateDigestRequest.decode(REQUEST)).isEqualTo(request);
-        assertThat(done(5).encode()).isEqualTo(REPLY);
-        assertThat(StateDigestResponse.decode(REPLY)).isEqualTo(done(5));
+        assertThat(LocalStateDigester.DIGEST.request().encode(request)).isEqualTo(REQUEST);
+        assertThat(LocalStateDigester.DIGEST.request().decode(REQUEST)).isEqualTo(request);
+        assertThat(LocalStateDigester.DIGEST.response().encode(done(5))).isEqualTo(REPLY);
+        assertThat(LocalStateDigester.DIGEST.response().decode(REPLY)).isEqualTo(done(5));
     }
 
     @Test
     void mutatedMessagesAreReadOrRefused() {
-        mutate(REQUEST, StateDigestRequest::decode);
-        mutate(REPLY, StateDigestResponse::decode);
+        mutate(REQUEST, LocalStateDigester.DIGEST.request()::decode);
+        mutate(REPLY, LocalStateDigester.DIGEST.response()::decode);
     }
 
     private static void mutate(byte[] sound, RpcClientUtils.Decoder<?> decoder) {

@@ -51,8 +51,9 @@ class CallFormatsTest {
         List<String> lines = List.of(
                 line(
                         "deletion",
-                        EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
-                line("gaps", EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
+                        EffectReportCodec.DELETION.encode(
+                                new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
+                line("gaps", EffectReportCodec.GAP_REPORT.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
                 line(
                         "positions",
                         exchange(

@@ -12,9 +12,12 @@ class ChecksumMismatchResolverTest {
         String head = "000000000000000a" + "01";
         ChecksumMismatchResolver.Answer answer = new ChecksumMismatchResolver.Answer(10, true);
 
-        assertThat(HexFormat.of().formatHex(answer.encode())).isEqualTo(head);
-        assertThat(ChecksumMismatchResolver.Answer.decode(
-                        HexFormat.of().parseHex(head + "00000002" + "0000000000000064")))
+        assertThat(HexFormat.of()
+                        .formatHex(ChecksumMismatchResolver.AGREEMENT.response().encode(answer)))
+                .isEqualTo(head);
+        assertThat(ChecksumMismatchResolver.AGREEMENT
+                        .response()
+                        .decode(HexFormat.of().parseHex(head + "00000002" + "0000000000000064")))
                 .isEqualTo(answer);
     }
 }

@@ -20,9 +20,10 @@ import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.RequestRetryQueue;
 import dev.coracle.internal.requests.retry.ResultDecoder;
 import dev.coracle.internal.requests.retry.RetryingRequest;
-import dev.coracle.internal.requests.rpc.CallKind;
 import dev.coracle.internal.requests.rpc.ClusterIdentity;
+import dev.coracle.internal.requests.rpc.MemberAttributes;
 import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -42,6 +43,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -145,19 +147,23 @@ class RemoteRequestRouterTest {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
                 CompletableFuture<byte[]> reply = new CompletableFuture<>();
-                if (kind != CallKind.MEMBERS.number()) {
+                if (kind != MemberRpcs.MEMBERS.number()) {
                     sent.add(new Sent(address, kind, request, request[0] != 0, reply));
                 } else if (!silent.contains(address)) {
-                    reply.complete(new MemberList(
-                                    leader,
-                                    List.of(),
-                                    new ClusterIdentity(GROUP, ""),
-                                    false,
-                                    "kind",
-                                    1,
-                                    slowQuery,
-                                    false)
-                            .encode());
+                    reply.complete(MemberRpcs.MEMBERS
+                            .response()
+                            .encode(new MemberAttributes(
+                                    new MemberList(
+                                            leader,
+                                            List.of(),
+                                            new ClusterIdentity(GROUP, ""),
+                                            false,
+                                            "kind",
+                                            1,
+                                            slowQuery,
+                                            false),
+                                    0,
+                                    Map.of())));
                 }
                 return reply;
             }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Member;
+import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.foundation.bytes.ByteWriter;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -18,24 +20,27 @@ class MemberAttributesTest {
 
     @Test
     void followTheMemberListWhereOlderReadersIgnoreThem() throws Exception {
-        assertThat(HexFormat.of().formatHex(REPLY.encode()))
-                .isEqualTo(HexFormat.of().formatHex(LIST.encode()) + "0000000000000007" + "00000001" + "00000003617069"
-                        + "00000003623a32");
-        assertThat(MemberAttributes.decode(REPLY.encode())).isEqualTo(REPLY);
-        assertThat(MemberList.decode(REPLY.encode())).isEqualTo(LIST);
+        assertThat(HexFormat.of().formatHex(MemberAttributes.FORMAT.encode(REPLY)))
+                .isEqualTo(HexFormat.of().formatHex(LIST.write(new ByteWriter()).toByteArray()) + "0000000000000007"
+                        + "00000001" + "00000003617069" + "00000003623a32");
+        assertThat(MemberAttributes.FORMAT.decode(MemberAttributes.FORMAT.encode(REPLY)))
+                .isEqualTo(REPLY);
+        assertThat(MemberList.read(new ByteReader(MemberAttributes.FORMAT.encode(REPLY))))
+                .isEqualTo(LIST);
     }
 
     @Test
     void anOlderMemberHasNone() throws Exception {
-        assertThat(MemberAttributes.decode(LIST.encode())).isEqualTo(new MemberAttributes(LIST, 0, Map.of()));
+        assertThat(MemberAttributes.FORMAT.decode(LIST.write(new ByteWriter()).toByteArray()))
+                .isEqualTo(new MemberAttributes(LIST, 0, Map.of()));
     }
 
     @Test
     void truncatedAttributesAreMalformed() {
-        byte[] whole = REPLY.encode();
-        for (int length = LIST.encode().length + 1; length < whole.length; length++) {
+        byte[] whole = MemberAttributes.FORMAT.encode(REPLY);
+        for (int length = LIST.write(new ByteWriter()).toByteArray().length + 1; length < whole.length; length++) {
             byte[] part = Arrays.copyOf(whole, length);
-            assertThatThrownBy(() -> MemberAttributes.decode(part)).isInstanceOf(MalformedException.class);
+            assertThatThrownBy(() -> MemberAttributes.FORMAT.decode(part)).isInstanceOf(MalformedException.class);
         }
     }
 }

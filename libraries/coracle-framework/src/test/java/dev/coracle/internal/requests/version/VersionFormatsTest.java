@@ -11,10 +11,13 @@ import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.requests.retry.LeaderTaskCodec;
 import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
 import dev.coracle.internal.requests.rpc.ClusterIdentity;
+import dev.coracle.internal.requests.rpc.MemberAttributes;
 import dev.coracle.internal.requests.rpc.MemberList;
+import dev.coracle.internal.requests.rpc.MemberRpcs;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,7 +56,8 @@ class VersionFormatsTest {
                 new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberTiming(() -> 0, 1, 10, 50));
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
-        assertThat(HEX.formatHex(answer.encode())).startsWith(reply);
+        assertThat(HEX.formatHex(MemberVersionRpc.RPC.response().encode(answer)))
+                .startsWith(reply);
     }
 
     @ParameterizedTest
@@ -62,9 +66,11 @@ class VersionFormatsTest {
         String older = stated + "00000007" + "0000000178";
         String reply = older + "00000005" + flag;
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(new CompatibilityVersion(5, onDisk, 7), "x");
-        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
-        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
-        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(older)).version())
+        assertThat(HEX.formatHex(MemberVersionRpc.RPC.response().encode(answer)))
+                .isEqualTo(reply);
+        assertThat(MemberVersionRpc.RPC.response().decode(HEX.parseHex(reply + "ff")))
+                .isEqualTo(answer);
+        assertThat(MemberVersionRpc.RPC.response().decode(HEX.parseHex(older)).version())
                 .isEqualTo(new CompatibilityVersion(3, onDisk, 7));
     }
 
@@ -72,15 +78,16 @@ class VersionFormatsTest {
     void theAnswerOfLevel11EndsWithTheRollbackWindow() throws Exception {
         String reply = "0000000300000007" + "00000000" + "0000000b00" + "00000000240c8400";
         var answer = new MemberVersionRpc.Answer(new CompatibilityVersion(11, false, 7), "", 604_800_000);
-        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
-        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
+        assertThat(HEX.formatHex(MemberVersionRpc.RPC.response().encode(answer)))
+                .isEqualTo(reply);
+        assertThat(MemberVersionRpc.RPC.response().decode(HEX.parseHex(reply + "ff")))
+                .isEqualTo(answer);
     }
 
     @Test
     void aRequirementOfLevel5MayHaveLostItsFlagInAnOlderRelay() throws Exception {
         for (String request : List.of("000000050000000700", "0000000500000007")) {
-            assertThat(RaiseMinimumVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
-                            .version())
+            assertThat(RaiseMinimumVersionTask.RPC.request().decode(HEX.parseHex(request)))
                     .isEqualTo(new CompatibilityVersion(5, false, 7));
         }
     }
@@ -89,11 +96,11 @@ class VersionFormatsTest {
     void theCallThatRequiresAVersion() throws Exception {
         byte[] request = HEX.parseHex("00" + "0000000000000009" + "0000000300000007");
         RaiseMinimumVersionTask task = new RaiseMinimumVersionTask(VERSION, null);
-        assertThat(task.kind().number()).isEqualTo(51);
+        assertThat(task.rpc().number()).isEqualTo(51);
         assertThat(LeaderTaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
         assertThat(LeaderTaskCodec.Head.read(in)).isEqualTo(new LeaderTaskCodec.Head(false, false, false, 9));
-        assertThat(RaiseMinimumVersionTask.read(in, null)).isEqualTo(task);
+        assertThat(RaiseMinimumVersionTask.RPC.request().read(in)).isEqualTo(task.version());
     }
 
     @Test
@@ -107,7 +114,7 @@ class VersionFormatsTest {
                 5,
                 MemberList.fingerprint(new byte[] {'a'}),
                 true);
-        assertThat(HEX.formatHex(list.encode()))
+        assertThat(HEX.formatHex(MemberRpcs.MEMBERS.response().encode(new MemberAttributes(list, 0, Map.of()))))
                 .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01"
                         + "0000000573746f7265" + "0000000000000005" + "00000002c1d04330" + "01");
     }

@@ -11,9 +11,8 @@ import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.Returned;
 import dev.coracle.internal.foundation.base.MemberLogger;
-import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.bytes.ByteWriter;
+import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.requests.effects.EffectReportCodec;
 import dev.coracle.internal.state.machine.ClientSessionTable;
 import dev.coracle.internal.state.machine.EffectStateHandler;
@@ -192,14 +191,13 @@ class EffectFormatsTest {
                 Duration.ofHours(8),
                 true);
         byte[] deletion =
-                EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
-        assertThat(EffectReportCodec.decodeDeletion(deletion).dropped()).containsExactly(Map.entry("a", status));
-        mutate(deletion, EffectReportCodec::decodeDeletion);
+                EffectReportCodec.DELETION.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
+        assertThat(EffectReportCodec.DELETION.decode(deletion).dropped()).containsExactly(Map.entry("a", status));
+        mutate(deletion, EffectReportCodec.DELETION::decode);
         mutate(
-                EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
-                EffectReportCodec::decodeGaps);
-        ByteWriter positions = new ByteWriter();
-        state(0).positions().write(positions);
-        mutate(positions.toByteArray(), bytes -> MessageDeliveryPositions.read(new ByteReader(bytes)));
+                EffectReportCodec.GAP_REPORT.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
+                EffectReportCodec.GAP_REPORT::decode);
+        WireFormat<MessageDeliveryPositions> positions = WireFormat.fieldsOf(MessageDeliveryPositions.class);
+        mutate(positions.encode(state(0).positions()), positions::decode);
     }
 }
