@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.node.text.Reason;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class CommandRefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    /** The reason that Coracle's own modules recognize. */
+    private final Reason reason;
+
     /**
      * Creates an exception without a stack trace.
      *
@@ -21,8 +25,27 @@ public final class CommandRefusedException extends RuntimeException {
      *     stands for "refused"
      */
     public CommandRefusedException(@Nullable String message) {
+        this(message, Reason.NONE);
+    }
+
+    /**
+     * Creates a refusal that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public CommandRefusedException(@Nullable String message, Reason reason) {
         // A refusal is an expected result, so it does not need a stack trace.
         super(Objects.requireNonNullElse(message, "refused"), null, false, false);
+        this.reason = reason;
+    }
+
+    /**
+     * Returns the reason that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public Reason reason() {
+        return reason;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.node.text.Warnings;
 import java.util.List;
 import java.util.Optional;
 
@@ -56,6 +57,6 @@ public record GroupStatus(
     /** Creates a status with unmodifiable copies of the lists. */
     public GroupStatus {
         voters = List.copyOf(voters);
-        warnings = List.copyOf(warnings);
+        warnings = Warnings.from(warnings);
     }
 }

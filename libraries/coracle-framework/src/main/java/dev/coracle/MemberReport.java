@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.management.status.ClusterProblemReporter;
 import dev.coracle.internal.management.status.MemberStatusRpc;
 import dev.coracle.node.Vitals;
+import dev.coracle.node.text.Warnings;
 import java.time.Duration;
 import java.util.List;
 
@@ -72,7 +73,7 @@ public record MemberReport(
 
     /** Creates a report with unmodifiable copies of the lists. */
     public MemberReport {
-        warnings = List.copyOf(warnings);
+        warnings = Warnings.from(warnings);
         transfers = List.copyOf(transfers);
         usage = List.copyOf(usage);
         advice = List.copyOf(advice);

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
+import dev.coracle.node.text.Reason;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -85,6 +86,9 @@ public final class RaftException extends RuntimeException {
     private final Certainty certainty;
     private final transient @Nullable Member leader;
 
+    /** The reason that Coracle's own modules recognize. */
+    private final Reason reason;
+
     /**
      * Creates an exception for a failed request, for example in a test double of {@link Proposer}.
      *
@@ -92,7 +96,23 @@ public final class RaftException extends RuntimeException {
      */
     public RaftException(
             Kind kind, Certainty certainty, @Nullable Member leader, String text, @Nullable Throwable cause) {
+        this(kind, certainty, leader, text, cause, Reason.NONE);
+    }
+
+    /**
+     * Creates a failure that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public RaftException(
+            Kind kind,
+            Certainty certainty,
+            @Nullable Member leader,
+            String text,
+            @Nullable Throwable cause,
+            Reason reason) {
         super(text, cause);
+        this.reason = reason;
         this.kind = kind;
         this.certainty = certainty;
         this.leader = leader;
@@ -132,5 +152,14 @@ public final class RaftException extends RuntimeException {
     /** Returns the member that was the leader when the request failed, or an empty optional if it is unknown. */
     public Optional<Member> leader() {
         return Optional.ofNullable(leader);
+    }
+
+    /**
+     * Returns the reason that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public Reason reason() {
+        return reason;
     }
 }

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.management.status.StatusJson;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 import dev.coracle.raft.Status;
@@ -48,7 +49,7 @@ public record RaftStatus(
     public RaftStatus {
         progress = List.copyOf(progress);
         members = List.copyOf(members);
-        warnings = List.copyOf(warnings);
+        warnings = Warnings.from(warnings);
     }
 
     /**

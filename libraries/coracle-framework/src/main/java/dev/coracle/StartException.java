@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.node.text.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,10 +44,23 @@ public final class StartException extends Exception {
 
     private final Kind kind;
 
+    /** The reason that Coracle's own modules recognize. */
+    private final Reason reason;
+
     /** Creates an exception with the given kind, detail message and cause. The cause may be null. */
     public StartException(Kind kind, String text, @Nullable Throwable cause) {
+        this(kind, text, cause, Reason.NONE);
+    }
+
+    /**
+     * Creates a failure that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public StartException(Kind kind, String text, @Nullable Throwable cause, Reason reason) {
         super(text, cause);
         this.kind = kind;
+        this.reason = reason;
     }
 
     /** Creates an exception with the given kind and detail message. */
@@ -57,5 +71,14 @@ public final class StartException extends Exception {
     /** Returns the reason why the start failed. */
     public Kind kind() {
         return kind;
+    }
+
+    /**
+     * Returns the reason that Coracle's own modules recognize.
+     *
+     * @hidden
+     */
+    public Reason reason() {
+        return reason;
     }
 }

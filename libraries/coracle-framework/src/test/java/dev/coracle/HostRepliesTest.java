@@ -74,12 +74,16 @@ class HostRepliesTest {
                 "u",
                 8,
                 9);
+        // The group's entry ends with the code of its warning, which release 10 neither sends nor reads.
+        String withCodes = STATUS.replace("00000096", "0000009b") + "00000001" + "00";
         HostStatusRpc.Content content = new HostStatusRpc.Content(
                 2,
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusRpc.RPC.response().encode(content))).isEqualTo(STATUS + "00000000");
+        assertThat(HEX.formatHex(HostStatusRpc.RPC.response().encode(content))).isEqualTo(withCodes + "00000000");
+        assertThat(HostStatusRpc.RPC.response().decode(HEX.parseHex(withCodes + "00000000")))
+                .isEqualTo(content);
         assertThat(HostStatusRpc.RPC.response().decode(HEX.parseHex(STATUS + "00000000ff")))
                 .isEqualTo(content);
     }

@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 
 /**
@@ -8,8 +9,13 @@ import dev.coracle.raft.RawNode;
  * @param kind the cause of the failure
  * @param leader the id of the current leader, at which the caller may retry; {@link RawNode#NONE} if it is not known
  * @param text a description for people
+ * @param reason identifies the failure for Coracle's own modules; applications do not need it
  */
-public record Failure(Kind kind, long leader, String text) {
+public record Failure(Kind kind, long leader, String text, Reason reason) {
+    /** Creates a failure that has no particular reason. */
+    public Failure(Kind kind, long leader, String text) {
+        this(kind, leader, text, Reason.NONE);
+    }
     /** Whether a failed request may have taken effect, and whether it is worth retrying. */
     public enum Certainty {
         /** The request did not take effect, and retrying it will not help. */

@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.raft.Status;
 import java.util.List;
@@ -40,6 +41,6 @@ public record NodeStatus(
         Vitals vitals) {
     /** Creates a status with an immutable copy of {@code warnings}. */
     public NodeStatus {
-        warnings = List.copyOf(warnings);
+        warnings = Warnings.from(warnings);
     }
 }

@@ -9,7 +9,8 @@ import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.commands.internal.OptionsFromEnvironment;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import dev.coracle.node.text.TerminalText;
 import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
@@ -143,7 +144,8 @@ final class BackupCommand implements Callable<Integer> {
                 } catch (IOException e) {
                     // The backup request above works only on standalone members. If the cluster consists of hosts, they
                     // have refused it before anything was written, so repeat the backup with a HostClient.
-                    if (!ClusterConnectionOptions.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
+                    if (!ClusterConnectionOptions.areHosts(client)
+                            && PhraseMatcher.ofRefusedCall(e.getMessage()) != Reason.IS_HOST) {
                         throw e;
                     }
                     backupHosts(out, options);

@@ -90,8 +90,7 @@ final class ClusterConnectionOptions {
         try {
             return answer.join();
         } catch (CompletionException e) {
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new CommandFailedException(String.valueOf(cause.getMessage()));
+            throw new CommandFailedException(e.getCause() == null ? e : e.getCause());
         }
     }
 

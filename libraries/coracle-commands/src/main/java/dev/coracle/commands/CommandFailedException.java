@@ -7,4 +7,8 @@ final class CommandFailedException extends RuntimeException {
     CommandFailedException(String message) {
         super(message);
     }
+
+    CommandFailedException(Throwable cause) {
+        super(String.valueOf(cause.getMessage()), cause);
+    }
 }

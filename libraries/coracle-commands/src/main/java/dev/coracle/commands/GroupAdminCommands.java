@@ -4,7 +4,8 @@ import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.commands.internal.OptionsFromEnvironment;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -52,8 +53,7 @@ final class GroupAdminCommands {
                 try (HostClient hosts = cluster.openHosts(timeout)) {
                     return run(hosts, spec.commandLine().getOut());
                 } catch (CommandFailedException e) {
-                    throw String.valueOf(e.getMessage())
-                                    .contains(Phrase.CALLER_EXPECTS.words() + Phrase.HOST_KIND.words())
+                    throw PhraseMatcher.ofRefusedCall(e.getMessage()) == Reason.CALLER_EXPECTS_HOSTS
                             ? new CommandFailedException(
                                     "these are single members, which have no groups: see `cluster status`")
                             : e;

@@ -5,8 +5,8 @@ import dev.coracle.HostClient;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
 import dev.coracle.node.text.TerminalText;
+import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -205,7 +205,7 @@ final class MergedGroupStatus {
     private static int spareMachines(List<Long> voters, List<Replica> replicas) {
         long hung = replicas.stream()
                 .filter(replica -> voters.contains(replica.host.id())
-                        && replica.status.warnings().stream().anyMatch(Phrase.HANGS::isIn))
+                        && Warnings.from(replica.status.warnings()).hangs())
                 .count();
         return Math.max(0, (voters.size() - 1) / 2 - (int) hung);
     }

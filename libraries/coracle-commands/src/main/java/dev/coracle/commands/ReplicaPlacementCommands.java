@@ -2,7 +2,8 @@ package dev.coracle.commands;
 
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.RaftException;
+import dev.coracle.node.text.Reason;
 import dev.coracle.node.text.TerminalText;
 import java.io.PrintWriter;
 import picocli.CommandLine.Command;
@@ -102,7 +103,9 @@ final class ReplicaPlacementCommands {
                             .orElseThrow(() -> unfinished);
                     if (status.moving().isEmpty()
                             || !status.obstacles().isEmpty()
-                            || !Phrase.STILL_DRAINING.isIn(unfinished.getMessage())) {
+                            || !(unfinished.getCause() instanceof RaftException failure
+                                    && (failure.reason() == Reason.STILL_DRAINING
+                                            || failure.reason() == Reason.AWAITS_TASKS))) {
                         status.obstacles().stream().map(TerminalText::escape).forEach(out::println);
                         throw unfinished;
                     }

@@ -4,7 +4,8 @@ import static dev.coracle.metrics.LoadAndEventHistory.name;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -22,7 +23,7 @@ final class ClusterHealth {
     record Condition(StatusSeverity severity, String text, boolean works) {}
 
     private final List<MemberReport> reports;
-    private final List<String> problems;
+    private final Warnings problems;
     private final @Nullable MemberReport leader;
 
     private final boolean ofHosts;
@@ -36,9 +37,8 @@ final class ClusterHealth {
         this.reports = reports;
         // Ignore warnings about replicas that are waiting to be promoted to voter, because every replica move goes
         // through that state. GroupHealth decides whether such a replica is a real problem.
-        this.problems = MemberReport.problems(reports).stream()
-                .filter(problem -> !(Phrase.REPLICA.isIn(problem) && Phrase.AWAITS_VOTE.isIn(problem)))
-                .toList();
+        this.problems = Warnings.from(MemberReport.problems(reports))
+                .filter(problem -> problem.reason() != Reason.REPLICA_AWAITS_VOTE);
         this.leader = findLeader(reports);
     }
 
@@ -147,11 +147,11 @@ final class ClusterHealth {
         if (!report.isAnswered()) {
             return new Condition(StatusSeverity.WARNING, "Running, but reports no status", true);
         }
-        // A hung member and a full disk are reported only as warning messages, so recognize them by their text.
-        if (report.warnings().stream().anyMatch(Phrase.HANGS::isIn)) {
+        Warnings warnings = Warnings.from(report.warnings());
+        if (warnings.hangs()) {
             return new Condition(StatusSeverity.CRITICAL, "Hangs", false);
         }
-        if (report.warnings().contains(Phrase.DISK_FULL.words())) {
+        if (warnings.has(Reason.DISK_FULL)) {
             return new Condition(StatusSeverity.CRITICAL, "Disk full", false);
         }
         if (leader == null || report.leader() != leader.member().id()) {
@@ -161,8 +161,9 @@ final class ClusterHealth {
             return new Condition(StatusSeverity.WARNING, "Not ready: " + report.unreadyReason(), false);
         }
         // The leader reports a pending removal, but the problem is the unreachable member's.
-        return problemsOf(report).stream()
-                        .allMatch(problem -> isGroupWarning(problem) || Phrase.AUTOMATIC_REMOVAL.isIn(problem))
+        return problemsOf(report).entries().stream()
+                        .allMatch(problem ->
+                                isGroupWarning(problem.reason()) || problem.reason() == Reason.AUTOMATIC_REMOVAL)
                 ? new Condition(StatusSeverity.OK, "Healthy", true)
                 : new Condition(StatusSeverity.WARNING, "Needs attention", true);
     }
@@ -172,10 +173,8 @@ final class ClusterHealth {
      * warning about a failing event publisher. The status page shows such a warning on the group, not on the host that
      * happens to lead it.
      */
-    private static boolean isGroupWarning(String problem) {
-        return (Phrase.REPLICA_WARNS.isIn(problem) || Phrase.MORE_REPLICAS_WARN.isIn(problem))
-                && !Phrase.REPLICA_HANGS.isIn(problem)
-                && !Phrase.DISK_FULL.isIn(problem);
+    private static boolean isGroupWarning(Reason reason) {
+        return reason == Reason.REPLICA_WARNS || reason == Reason.MORE_REPLICAS_WARN;
     }
 
     /**
@@ -190,10 +189,9 @@ final class ClusterHealth {
                                 .contains(report.member().id()));
     }
 
-    List<String> problemsOf(MemberReport report) {
+    Warnings problemsOf(MemberReport report) {
         String name = name(report.member());
-        return problems.stream()
-                .filter(problem -> problem.startsWith(name + " ") || problem.startsWith(name + ":"))
-                .toList();
+        return problems.filter(problem ->
+                problem.text().startsWith(name + " ") || problem.text().startsWith(name + ":"));
     }
 }

@@ -2,7 +2,8 @@ package dev.coracle.metrics;
 
 import dev.coracle.GroupStatus;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -98,7 +99,7 @@ final class GroupHealth {
     }
 
     private static boolean stalls(GroupStatus status) {
-        return status.warnings().stream().anyMatch(text -> Phrase.HANGS.isIn(text) || Phrase.DISK_FULL.begins(text));
+        return Warnings.from(status.warnings()).has(Reason.HANGS, Reason.DISK_HANGS, Reason.DISK_FULL);
     }
 
     /**
@@ -201,7 +202,10 @@ final class GroupHealth {
             // If a replica's only warning is that it awaits promotion to voter, assume that it is being moved to this
             // host, and hide the warning. The list of running moves cannot confirm this, because a short move may never
             // appear in that list.
-            boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
+            boolean arrives = wanted > 0
+                    && status.warnings().size() == 1
+                    && status.problem().isEmpty()
+                    && Warnings.from(status.warnings()).has(Reason.AWAITS_VOTE);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("host " + host + ": " + text);
             }

@@ -4,7 +4,8 @@ import dev.coracle.GroupStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -149,7 +150,7 @@ final class GroupTypeMeters {
      */
     private static boolean hearsLeader(RaftStatus replica) {
         return replica.leader() != 0
-                && !Phrase.NO_LEADER.begins(replica.activity().unreadyReason());
+                && PhraseMatcher.ofUnreadiness(replica.activity().unreadyReason()) != Reason.NO_LEADER;
     }
 
     static Set<String> typesOf(RaftHost host) {

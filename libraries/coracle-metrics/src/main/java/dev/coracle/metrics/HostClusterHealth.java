@@ -4,7 +4,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -105,9 +105,11 @@ final class HostClusterHealth {
             problems.add("this host cannot reach a majority of the hosts. Unless it is cut off itself, no group can"
                     + " be created, deleted or moved, and no host can join");
         }
-        reports.forEach(report -> problems.addAll(hosts.problemsOf(report)));
-        problems.removeIf(problem -> Phrase.DISPUTED_LEADER.isIn(problem)
-                || (!hosts.reachesMajority() && Phrase.GROUPS_SERVE_ALONE.isIn(problem)));
+        for (MemberReport report : reports) {
+            problems.addAll(hosts.problemsOf(report)
+                    .filter(problem -> problem.reason() != Reason.DISPUTED_LEADER
+                            && (hosts.reachesMajority() || problem.reason() != Reason.GROUPS_SERVE_ALONE)));
+        }
         if (placement != null) {
             for (String warning : placement.details().warnings()) {
                 if (problems.stream().noneMatch(problem -> problem.contains(warning))) {

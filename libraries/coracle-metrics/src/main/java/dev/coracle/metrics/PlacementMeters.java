@@ -2,7 +2,8 @@ package dev.coracle.metrics;
 
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -114,7 +115,7 @@ final class PlacementMeters {
 
     private static long missing(PlacementStatus status) {
         Set<Long> answering = status.hosts().stream()
-                .filter(host -> !Phrase.HOST_SILENT.begins(host.problem()))
+                .filter(host -> PhraseMatcher.ofUnreadiness(host.problem()) != Reason.HOST_SILENT)
                 .map(PlacementStatus.Host::id)
                 .collect(Collectors.toSet());
         Map<String, Long> targets = new HashMap<>();

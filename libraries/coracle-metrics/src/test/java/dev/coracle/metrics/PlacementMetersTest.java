@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.PlacementStatus;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -62,7 +62,7 @@ class PlacementMetersTest {
                 false,
                 List.of(
                         new PlacementStatus.Host(1, "", 1, 1, ""),
-                        new PlacementStatus.Host(2, "", 1, 0, Phrase.HOST_SILENT.words()),
+                        new PlacementStatus.Host(2, "", 1, 0, Reason.HOST_SILENT.words()),
                         new PlacementStatus.Host(3, "", 1, 0, "")),
                 List.of(new PlacementStatus.Group("g", 3, List.of(1L, 2L, 3L), 1)),
                 List.of(new PlacementStatus.Move("g", List.of(), 3)),

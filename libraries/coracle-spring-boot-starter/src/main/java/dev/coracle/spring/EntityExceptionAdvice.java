@@ -3,7 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.RaftException;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Refusal;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
@@ -28,8 +28,8 @@ final class EntityExceptionAdvice extends RaftExceptionAdvice {
             return badRequest(invalid);
         }
         ProblemDetail problem = super.report(failure);
-        // A hung command is the server's fault, and only its message distinguishes it from other refused commands.
-        if (failure.certainty() == RaftException.Certainty.NOT_DONE && Phrase.HUNG_CALL.begins(failure.getMessage())) {
+        // A hung command is the server's fault, unlike other refused commands.
+        if (failure.certainty() == RaftException.Certainty.NOT_DONE && failure.reason() == Reason.HUNG_CALL) {
             problem.setStatus(500);
         }
         return problem;

@@ -3,11 +3,10 @@ package dev.coracle.spring;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.effects.Once;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -41,16 +40,6 @@ class RaftExceptionAdvice {
     private static final String RETRY_AFTER_SECONDS = "1";
 
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    /**
-     * Matches the error message of a query that hung or is not supported. Members report these
-     * server errors with the same exception type as a deliberate refusal by the application, so only the message
-     * distinguishes them.
-     */
-    private static final Pattern BROKEN_QUERY = Pattern.compile(String.join(
-            "|",
-            "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()),
-            Pattern.quote(Phrase.NO_QUERIES.words())));
 
     /**
      * The time at which each kind of failure was last logged. Logging is rate-limited, since an election fails all
@@ -135,7 +124,7 @@ class RaftExceptionAdvice {
 
     private static boolean isBrokenQuery(RaftException failure) {
         return failure.getCause() instanceof CommandRefusedException refusal
-                && BROKEN_QUERY.matcher(refusal.getMessage()).lookingAt();
+                && (refusal.reason() == Reason.QUERY_NOT_RETRIED || refusal.reason() == Reason.NO_QUERIES);
     }
 
     private synchronized boolean isTimeToLog(RaftException.Kind kind) {
@@ -168,7 +157,7 @@ class RaftExceptionAdvice {
     }
 
     private static String outcome(RaftException failure) {
-        if (Phrase.REUSED_KEY.begins(failure.getMessage())) {
+        if (failure.reason() == Reason.REUSED_KEY) {
             return "The idempotency key was already used for another command. Use a unique key for each command.";
         }
         return switch (failure.certainty()) {

@@ -19,6 +19,7 @@ import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.TestEntities;
+import dev.coracle.node.text.Reason;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -352,7 +353,8 @@ class EntitiesAutoConfigurationTest {
                 RaftException.Certainty.NOT_DONE,
                 null,
                 "the call has hung the state machine",
-                null);
+                null,
+                Reason.HUNG_CALL);
         assertThat(new EntityExceptionAdvice().report(hung).getStatus()).isEqualTo(500);
     }
 }

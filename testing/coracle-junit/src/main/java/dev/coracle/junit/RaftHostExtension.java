@@ -10,7 +10,8 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.access.FrameworkAccess;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -192,7 +193,7 @@ public final class RaftHostExtension
             if (status.moving().isEmpty()
                     && status.planned().isEmpty()
                     && status.hosts().stream()
-                                    .filter(host -> !Phrase.HOST_SILENT.isIn(host.problem()))
+                                    .filter(host -> PhraseMatcher.ofUnreadiness(host.problem()) != Reason.HOST_SILENT)
                                     .count()
                             >= hosts.size()) {
                 return;

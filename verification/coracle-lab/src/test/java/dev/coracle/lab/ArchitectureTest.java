@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.text.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -341,6 +342,31 @@ class ArchitectureTest {
     private static Stream<String> usersOf(String name) {
         return MAIN.get(ROOT + name).getDirectDependenciesToSelf().stream()
                 .map(dependency -> dependency.getOriginClass().getSimpleName());
+    }
+
+    /** A message may contain a user's text, so decisions rest on its {@code Reason}. */
+    @Test
+    void onlyThePhraseMatcherSearchesAMessageForAPhrase() throws IOException {
+        String phrases = Stream.of(Reason.values())
+                .map(reason -> reason.words().strip())
+                .filter(words -> words.contains(" "))
+                .map(Pattern::quote)
+                .collect(Collectors.joining("|"));
+        Pattern search = Pattern.compile(
+                "\\.(contains|startsWith|endsWith|equals|indexOf|matches|quote|compile)\\(\\s*([\\w.]*\\bwords\\b|\"[^\"]*("
+                        + phrases + "))");
+        List<String> searching = new ArrayList<>();
+        for (String folder : List.of("engine", "libraries", "programs", "testing", "coracle-cli")) {
+            try (Stream<Path> files = Files.walk(PROJECT.resolve(folder))) {
+                for (Path file : files.filter(each -> each.toString().matches(".*src.main.*\\.java"))
+                        .toList()) {
+                    if (search.matcher(Files.readString(file)).find()) {
+                        searching.add(file.getFileName().toString());
+                    }
+                }
+            }
+        }
+        assertThat(searching).containsExactly("PhraseMatcher.java");
     }
 
     @Test

@@ -10,7 +10,7 @@ import dev.coracle.internal.requests.rpc.RpcResponder;
 import dev.coracle.internal.requests.rpc.RpcTable;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 
 /** Handles the calls with which clients read the cluster's catalogue of groups and back up a host's groups. */
 record GroupBackupCallHandler(
@@ -19,7 +19,7 @@ record GroupBackupCallHandler(
         table.on(
                 BackupSender.RPC,
                 (request, responder) -> responder.refuse(
-                        Phrase.IS_HOST.words() + " with many groups: take its backup with a HostClient"));
+                        Reason.IS_HOST.words() + " with many groups: take its backup with a HostClient"));
         table.on(HostRpcs.CATALOGUE, this::sendCatalogue);
         table.on(HostRpcs.KNOWN_CATALOGUE, (none, responder) -> sendKnownCatalogue(responder));
         table.on(

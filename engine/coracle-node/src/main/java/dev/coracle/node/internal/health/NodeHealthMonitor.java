@@ -6,7 +6,7 @@ import dev.coracle.node.internal.apply.StateMachineCallMonitor;
 import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.storage.OutstandingWrites;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -123,7 +123,7 @@ public final class NodeHealthMonitor {
         String work = awaitsFirstSnapshot.getAsBoolean() && !applier.isBusy()
                 ? "writing its first snapshot"
                 : activity.describe();
-        return "its state machine" + Phrase.HANGS.words() + "it has been " + work + " for "
+        return "its state machine" + Reason.HANGS.words() + "it has been " + work + " for "
                 + stalledTicks / electionTicks + " election timeouts";
     }
 
@@ -149,7 +149,7 @@ public final class NodeHealthMonitor {
     @Nullable
     String hangDescription() {
         if (writes.diskHangs()) {
-            return Phrase.DISK_HANGS.words() + "no write has completed for two election timeouts";
+            return Reason.DISK_HANGS.words() + "no write has completed for two election timeouts";
         }
         return applierHangs() ? applierText() : null;
     }
@@ -164,7 +164,7 @@ public final class NodeHealthMonitor {
         if (hanging == null && applierIsBlocked()) {
             return "it is " + activity.describe();
         }
-        return hanging == null && fullTicks > electionTicks ? Phrase.DISK_FULL.words() : hanging;
+        return hanging == null && fullTicks > electionTicks ? Reason.DISK_FULL.words() : hanging;
     }
 
     /**

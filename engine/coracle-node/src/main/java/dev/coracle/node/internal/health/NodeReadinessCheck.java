@@ -4,7 +4,7 @@ import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.RaftTickClock;
 import dev.coracle.node.internal.storage.StoredLog;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.Message;
 
 /**
@@ -154,12 +154,12 @@ public final class NodeReadinessCheck {
             return hanging;
         }
         if (!nodeState.knowsLeader()) {
-            return Phrase.NO_LEADER.words();
+            return Reason.NO_LEADER.words();
         }
         if (isLeaderSilent()) {
             // Report a long-silent leader as missing. A voter forgets such a leader when it starts an election, but a
             // learner never starts one.
-            return Phrase.NO_LEADER.words() + ": the last one has not responded for three election timeouts";
+            return Reason.NO_LEADER.words() + ": the last one has not responded for three election timeouts";
         }
         if (restoring || nodeState.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;

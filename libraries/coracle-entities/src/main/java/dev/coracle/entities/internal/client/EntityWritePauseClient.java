@@ -10,7 +10,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Freeze;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -229,7 +229,7 @@ public record EntityWritePauseClient(HostClient client) {
                     throw e;
                 }
             } catch (IOException e) {
-                if (!Phrase.NO_CALLS.isIn(e.getMessage())) {
+                if (!(e.getCause() instanceof RaftException failure && failure.reason() == Reason.NO_CALLS)) {
                     throw e;
                 }
             }

@@ -232,8 +232,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             try {
                 handler.handle(from, head, rpc.request().read(in), responder);
             } catch (CommandRefusedException e) {
-                responder.answer(LeaderTaskCodec.failure(
-                        ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+                responder.answer(LeaderTaskCodec.failure(ReplyCallbackFactory.refused(e)));
             } catch (NewerValueException e) {
                 responder.answer(LeaderTaskCodec.failure(
                         CommandSchemaGate.refusal(MemberIds.nameOf(node.id()), e.getMessage())));

@@ -7,7 +7,6 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.assembly.member.RaftNodeStarter;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.foundation.settings.MemberTiming;
@@ -16,7 +15,6 @@ import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.identity.DuplicateClusterDetector;
 import dev.coracle.internal.management.identity.InitialMemberIdCheck;
-import dev.coracle.internal.management.membership.JoinTask;
 import dev.coracle.internal.management.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MemberLifecycle;
@@ -24,6 +22,7 @@ import dev.coracle.internal.requests.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -205,7 +204,7 @@ final class MemberStarter {
                 requestAdmission(settings.seedAddresses(), deadlineNanos);
                 break;
             } catch (StartException e) {
-                boolean needsOperator = ProtocolErrorPhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
+                boolean needsOperator = e.reason() == Reason.FORMER_HOST_NEEDED;
                 boolean mayWait = settings.mode instanceof MemberConfiguration.Mode.Founders
                         || (needsOperator && firstDeadlineNanos - timing.nanoTime() > 0);
                 if (!mayWait || lifecycle.hasStopped() || !isTemporary(e)) {
@@ -235,12 +234,11 @@ final class MemberStarter {
      * Returns whether a failed join is worth retrying. This is true if the cluster has no leader. It is also true if
      * the leader cannot reach this member, whose host name may not be in DNS yet.
      */
-    private boolean isTemporary(StartException failure) {
+    private static boolean isTemporary(StartException failure) {
         return !(failure.getCause() instanceof InterruptedException)
                 && (failure.kind() == StartException.Kind.UNREACHABLE
-                        || String.valueOf(failure.getMessage())
-                                .contains(
-                                        JoinTask.aboutAddress(directory.member().address())));
+                        || failure.reason() == Reason.JOINER_ADDRESS
+                        || failure.reason() == Reason.FORMER_HOST_NEEDED);
     }
 
     private void requestAdmission(List<String> seedAddresses, long deadlineNanos)

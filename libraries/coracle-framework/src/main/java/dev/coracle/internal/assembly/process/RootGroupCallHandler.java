@@ -4,7 +4,7 @@ import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.requests.retry.InlineDecoding;
 import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.requests.rpc.RpcTable;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
@@ -38,7 +38,7 @@ record RootGroupCallHandler(RpcTable table, MemberConfiguration<?, ?, ?> setting
         if (settings.isHost() && from == RawNode.NONE && table.find(kind).isClientAccessToState()) {
             // A host's root group stores the catalogue, whose commands create and drop replicas. Only hosts may access
             // it.
-            responder.refuse(Phrase.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
+            responder.refuse(Reason.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
         } else {
             table.handle(from, kind, request, responder);
         }

@@ -1,7 +1,6 @@
 package dev.coracle.internal.foundation.base;
 
 import dev.coracle.node.text.LogText;
-import dev.coracle.node.text.Phrase;
 
 /**
  * Compares and describes cluster kinds. A cluster's kind says what the cluster runs: the key-value store, an
@@ -67,7 +66,7 @@ public final class ApplicationKindCompatibility {
             return "a single group";
         }
         if (kind.equals(HOST)) {
-            return Phrase.HOST_KIND.words() + " with many groups";
+            return "a RaftHost with many groups";
         }
         if (kind.equals(APPLICATION)) {
             return "an application";

@@ -1,7 +1,9 @@
 package dev.coracle.internal.foundation.base;
 
+import dev.coracle.CommandRefusedException;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -20,6 +22,24 @@ public final class ReplyCallbackFactory {
     /** Returns a failure for a request that had no effect and should not be retried. */
     public static Failure refused(String text) {
         return failure(Failure.Kind.REFUSED_CONFIG, text);
+    }
+
+    /** Returns a failure that its receiver recognizes by the reason. The text must contain the reason's phrase. */
+    public static Failure failure(Failure.Kind kind, Reason reason, String text) {
+        return new Failure(kind, RawNode.NONE, text, reason);
+    }
+
+    public static Failure refused(Reason reason, String text) {
+        return failure(Failure.Kind.REFUSED_CONFIG, reason, text);
+    }
+
+    /** Returns the refusal of a request that concerns a node outside the cluster. */
+    public static Failure noMember(long id) {
+        return refused(Reason.NO_MEMBER, MemberIds.wireNameOf(id) + Reason.NO_MEMBER.words());
+    }
+
+    public static Failure refused(CommandRefusedException refusal) {
+        return failure(Failure.Kind.COMMAND_REFUSED, refusal.reason(), refusal.getMessage());
     }
 
     /** Returns a callback that passes a result to {@code next} and a failure to {@code outer}. */

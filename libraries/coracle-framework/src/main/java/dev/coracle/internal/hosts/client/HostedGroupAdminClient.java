@@ -131,7 +131,8 @@ public final class HostedGroupAdminClient {
                                             failure -> done.completeExceptionally(requests.exception(new Failure(
                                                     failure.kind(),
                                                     failure.leader(),
-                                                    group.metadata().namingHosts(failure.text()))))))
+                                                    group.metadata().namingHosts(failure.text()),
+                                                    failure.reason())))))
                             .onAwaitingTasks(() -> isExtended.set(true))
                             .begin();
                     return done.thenApply(any -> null);

@@ -1,11 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.world.Caller;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker;
 import dev.coracle.internal.requests.rpc.MemberList;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -81,9 +82,7 @@ public final class StoreRpcCaller implements Caller {
         }
         return call.apply(members)
                 .exceptionallyCompose(error -> RpcClientUtils.isOtherCluster(error)
-                                && ProtocolErrorPhrase.OTHER_KIND.isIn(
-                                        RpcClientUtils.text(error),
-                                        ApplicationKindCompatibility.describe(ApplicationKindCompatibility.HOST))
+                                && PhraseMatcher.ofRefusedCall(RpcClientUtils.text(error)) == Reason.CLUSTER_OF_HOSTS
                         ? call.apply(hosts())
                         : CompletableFuture.failedFuture(error));
     }

@@ -15,7 +15,7 @@ import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import java.time.Duration;
@@ -164,7 +164,7 @@ final class MembershipPlanExecutor {
     }
 
     private void onFailure(LeaderTaskContext local, Failure reason) {
-        if (Phrase.AWAITS_TASKS.isIn(reason.text())) {
+        if (reason.reason() == Reason.AWAITS_TASKS) {
             worker.schedule(() -> resume(local), timing.tickNanos());
             return;
         }

@@ -8,7 +8,7 @@ import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -142,7 +142,7 @@ public record PlacementStatusBuilder(
 
     private PlacementStatus.Host host(long id, FailedReplicaMoveIndex failures) {
         HostPlacementInfo profile = survey.profiles().get(id);
-        String problem = profile == null ? Phrase.HOST_SILENT.words() : profile.shortage();
+        String problem = profile == null ? Reason.HOST_SILENT.words() : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
         } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= GroupCatalogueState.MAX_REPLICAS) {

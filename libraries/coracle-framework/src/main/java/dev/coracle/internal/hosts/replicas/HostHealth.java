@@ -20,7 +20,8 @@ import dev.coracle.internal.management.status.ReplicaReport;
 import dev.coracle.internal.management.status.WarningClassifier;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +45,7 @@ public final class HostHealth implements HostedGroupsStatus {
      */
     private static final int CONFIRMATION_TIMEOUTS = 5;
 
-    private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
+    private static final String SERVES_ALONE = Reason.GROUPS_SERVE_ALONE.words()
             + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts is running";
 
     private static final ReplicaReportCollector.Answers NO_ANSWERS = new ReplicaReportCollector.Answers(Map.of());
@@ -157,13 +158,11 @@ public final class HostHealth implements HostedGroupsStatus {
                     boolean servesAlone =
                             WarningClassifier.hearsNoLeader(root.activity().unreadyReason())
                                     && samples.stream().anyMatch(sample -> sample.isCaughtUp(host));
-                    List<String> warnings = Stream.of(
-                                    servesAlone ? List.of(SERVES_ALONE) : List.<String>of(),
-                                    root.warnings(),
-                                    summary.warnings(),
-                                    placement.warnings())
-                            .flatMap(List::stream)
-                            .toList();
+                    Warnings warnings = Warnings.join(Stream.of(
+                            Warnings.of(Reason.GROUPS_SERVE_ALONE, servesAlone ? List.of(SERVES_ALONE) : List.of()),
+                            root.warnings(),
+                            summary.warnings(),
+                            placement.warnings()));
                     String reason = unreadyReason(root, servesAlone, missing, state, samples);
                     reply.done(with(root, warnings, reason, servesAlone));
                 });

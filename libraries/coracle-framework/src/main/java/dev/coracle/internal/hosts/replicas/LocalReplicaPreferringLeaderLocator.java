@@ -29,6 +29,7 @@ import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.version.RaiseMinimumVersionTask;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
 import java.util.List;
@@ -113,7 +114,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                                                 ? failure
                                                 : ReplyCallbackFactory.failure(
                                                         Failure.Kind.NO_LEADER,
-                                                        QueryTask.FAILED_LOCALLY + failure.text()))));
+                                                        Reason.LOCAL_REPLICA_FAILED,
+                                                        Reason.LOCAL_REPLICA_FAILED.words() + failure.text()))));
     }
 
     /**

@@ -13,15 +13,16 @@ import dev.coracle.internal.requests.retry.RetryAndDeadlineScheduler;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.Vitals;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.RawNode;
 import dev.coracle.wal.shared.HostStorage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the status of a host's replicas. Thread-safe. */
@@ -90,10 +91,11 @@ public final class ReplicaStatusCollector {
             ReplicaLifecycleManager lifecycle, RaftMemberComponents<?, ?, ?> engine, RaftStatus replica) {
         // Omit the warnings about calls from other clusters and about certificates, because the host's own status
         // includes them.
-        List<String> warnings = new ArrayList<>(replica.warnings());
-        warnings.removeAll(engine.context().identityWarnings());
-        warnings.removeAll(engine.context().certificateWarnings());
-        warnings.replaceAll(Objects.requireNonNull(lifecycle.metadata())::namingHosts);
+        List<String> ofHost = Warnings.join(
+                Stream.of(engine.context().identityWarnings(), engine.context().certificateWarnings()));
+        Warnings warnings = Warnings.from(replica.warnings())
+                .filter(warning -> !ofHost.contains(warning.text()))
+                .reword(Objects.requireNonNull(lifecycle.metadata())::namingHosts);
         String unreadyReason = MemberIds.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();

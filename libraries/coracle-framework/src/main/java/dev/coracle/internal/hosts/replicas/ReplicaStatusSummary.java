@@ -3,7 +3,8 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.GroupCounts;
 import dev.coracle.Usage;
 import dev.coracle.internal.management.status.WarningClassifier;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -42,18 +43,30 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
                 .sorted(Comparator.comparing(
                         sample -> !WarningClassifier.hangs(sample.status().warnings())))
                 .toList();
+        List<Warnings.Warning> all =
+                new ArrayList<>(Warnings.of(Reason.NONE, warnings).entries());
         for (ReplicaStatusSample sample : warning.subList(0, Math.min(MAX_LISTED, warning.size()))) {
-            sample.status()
-                    .warnings()
-                    .forEach(text -> warnings.add(subject(sample).stripTrailing()
-                            + Phrase.REPLICA_WARNS.words()
-                            + WarningClassifier.ofReplica(text)));
+            Warnings.from(sample.status().warnings()).entries().forEach(each -> all.add(quote(sample, each)));
         }
         if (warning.size() > MAX_LISTED) {
-            warnings.add(
-                    warning.size() - MAX_LISTED + Phrase.MORE_REPLICAS_WARN.words() + "; `cluster groups` lists them");
+            String text =
+                    warning.size() - MAX_LISTED + Reason.MORE_REPLICAS_WARN.words() + "; `cluster groups` lists them";
+            all.add(new Warnings.Warning(Reason.MORE_REPLICAS_WARN, text));
         }
-        return warnings;
+        return new Warnings(all);
+    }
+
+    private static Warnings.Warning quote(ReplicaStatusSample sample, Warnings.Warning warning) {
+        Reason reason = switch (warning.reason()) {
+            case HANGS, DISK_HANGS, DISK_FULL -> Reason.REPLICA_STALLS;
+            case AWAITS_VOTE -> Reason.REPLICA_AWAITS_VOTE;
+            default -> Reason.REPLICA_WARNS;
+        };
+        return new Warnings.Warning(
+                reason,
+                subject(sample).stripTrailing()
+                        + Reason.REPLICA_WARNS.words()
+                        + WarningClassifier.ofReplica(warning.text()));
     }
 
     /**
@@ -71,7 +84,7 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
     }
 
     static String subject(ReplicaStatusSample sample) {
-        return Phrase.REPLICA.words() + '"' + sample.status().name() + "\" ";
+        return Reason.AWAITS_REPLICA.words() + '"' + sample.status().name() + "\" ";
     }
 
     GroupCounts counts() {

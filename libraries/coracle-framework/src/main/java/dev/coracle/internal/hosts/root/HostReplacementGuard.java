@@ -1,7 +1,6 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
@@ -9,6 +8,7 @@ import dev.coracle.internal.management.status.ReplicaReport;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
+import dev.coracle.node.text.Reason;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -93,7 +93,7 @@ final class HostReplacementGuard {
 
     private String refuse(long former, List<String> groups) {
         String text = MemberIds.hostNameOf(former) + " had this address, and "
-                + ProtocolErrorPhrase.FORMER_HOST_NEEDED.words()
+                + Reason.FORMER_HOST_NEEDED.words()
                 + ": "
                 + String.join(", ", groups.subList(0, Math.min(MAX_NAMED_GROUPS, groups.size())))
                 + (groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "")

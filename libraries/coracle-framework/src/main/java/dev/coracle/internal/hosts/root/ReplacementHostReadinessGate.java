@@ -13,7 +13,7 @@ import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -177,7 +177,7 @@ public final class ReplacementHostReadinessGate {
         String name = '"' + group.name() + '"';
         // Do not change the prefix of this message. The `can-stop` command recognizes the prefix, and then checks each
         // group separately instead of treating the whole host as unready.
-        String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
+        String lack = Reason.AWAITS_REPLICA.words() + name + ", or one on another host, must first replace a lost one"
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";
         if (group.target() != 0) {

@@ -13,7 +13,7 @@ import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -174,13 +174,15 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
 
         /** Fails the request. If moves were waiting for tasks, the failure tells the sender to renew its deadline. */
         void expire(Failure.Kind kind, boolean awaitedTasks) {
-            String prefix = awaitedTasks ? Phrase.AWAITS_TASKS.words() + "; " : "";
+            String prefix = awaitedTasks ? Reason.AWAITS_TASKS.words() + "; " : "";
             GroupCatalogueState state = catalogue.state();
             for (long host : hosts) {
                 List<GroupMetadata> groups = state.groupsOn(host);
                 if (!groups.isEmpty() && maybeEnd()) {
                     reply.failed(ReplyCallbackFactory.failure(
-                            awaitedTasks ? Failure.Kind.UNKNOWN : kind, prefix + stillNeeded(host, groups)));
+                            awaitedTasks ? Failure.Kind.UNKNOWN : kind,
+                            awaitedTasks ? Reason.AWAITS_TASKS : Reason.STILL_DRAINING,
+                            prefix + stillNeeded(host, groups)));
                 }
             }
             run();
@@ -203,7 +205,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
         String names =
                 groups.stream().limit(MAX_NAMED_GROUPS).map(GroupMetadata::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
-        return MemberIds.hostNameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
+        return MemberIds.hostNameOf(host) + " is a learner now, but these groups " + Reason.STILL_DRAINING.words()
                 + " their replicas there yet: " + names + more;
     }
 }

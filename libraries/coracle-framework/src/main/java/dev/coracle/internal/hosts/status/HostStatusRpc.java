@@ -17,6 +17,7 @@ import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.management.status.ReplicaReport;
+import dev.coracle.internal.management.status.WarningCodes;
 import dev.coracle.internal.requests.rpc.AddressedRequest;
 import dev.coracle.internal.requests.rpc.MemberList;
 import dev.coracle.internal.requests.rpc.Rpc;
@@ -124,6 +125,7 @@ public final class HostStatusRpc {
                 .int64(replica.lastIndex())
                 .int64(group.timers())
                 .int64(group.keys());
+        WarningCodes.write(group.warnings(), out);
     }
 
     private static Content read(ByteReader in) throws MalformedException {
@@ -162,7 +164,7 @@ public final class HostStatusRpc {
                 voters,
                 tolerated,
                 problem,
-                warnings,
+                WarningCodes.read(warnings, in),
                 unreadyReason,
                 timers,
                 keys);

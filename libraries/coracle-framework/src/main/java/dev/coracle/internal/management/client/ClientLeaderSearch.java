@@ -1,11 +1,12 @@
 package dev.coracle.internal.management.client;
 
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Failure;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import dev.coracle.transport.tcp.CallException;
 import java.io.IOException;
 import java.util.Comparator;
@@ -64,7 +65,9 @@ public final class ClientLeaderSearch {
 
         /** Returns whether the process at any address is waiting to bootstrap or join a cluster. */
         boolean foundWaitingProcess() {
-            return failures.stream().map(RpcClientUtils::text).anyMatch(ProtocolErrorPhrase.NOT_A_MEMBER_YET::isIn);
+            return failures.stream()
+                    .map(RpcClientUtils::text)
+                    .anyMatch(text -> PhraseMatcher.ofRefusedCall(text) == Reason.NOT_A_MEMBER_YET);
         }
 
         /**

@@ -1,12 +1,12 @@
 package dev.coracle.internal.management.identity;
 
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.management.tls.CertificateRoles;
 import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.Transport;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.CallHandler;
@@ -122,7 +122,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
         if (kind != BootstrapProbeResult.RPC.number()) {
             // Fail the call as a broken connection would, so that the caller retries. The caller would treat a refusal
             // as final.
-            responder.unknown(ProtocolErrorPhrase.NOT_A_MEMBER_YET.words() + ", " + status);
+            responder.unknown(Reason.NOT_A_MEMBER_YET.words() + ", " + status);
             return;
         }
         try {

@@ -5,7 +5,6 @@ import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.management.membership.JoiningNodeInfo;
@@ -26,7 +25,6 @@ import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.ReplicatedState;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.tcp.internal.spi.Admission;
 import dev.coracle.transport.tcp.internal.spi.Connection;
@@ -107,9 +105,9 @@ public final class MemberConnectionAdmission implements Admission {
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        ProtocolErrorPhrase.OTHER_KIND.words(ApplicationKindCompatibility.describe(ownKind))
+                        "the cluster at this address runs " + ApplicationKindCompatibility.describe(ownKind)
                                 + ", but "
-                                + Phrase.CALLER_EXPECTS.words() + ApplicationKindCompatibility.describe(clusterKind)
+                                + "the caller expects " + ApplicationKindCompatibility.describe(clusterKind)
                                 + ". Correct the address");
     }
 

@@ -5,7 +5,6 @@ import static dev.coracle.internal.foundation.bytes.WireFormat.fieldsOf;
 
 import dev.coracle.internal.foundation.base.AddressValidator;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.requests.retry.DeclaredTask;
@@ -49,8 +48,7 @@ public record AnnounceAddressTask(long id, String address, long incarnation)
         local.withMembership(deadlineNanos, reply, members -> {
             MemberTable.Details known = members.table().member(id);
             if (known == null) {
-                reply.failed(
-                        ReplyCallbackFactory.refused(ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(id))));
+                reply.failed(ReplyCallbackFactory.noMember(id));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Refuse the new address while the member still appears reachable at its old one. Either a copy of the
                 // member is running there, or the old connection has not closed yet, in which case a retry will

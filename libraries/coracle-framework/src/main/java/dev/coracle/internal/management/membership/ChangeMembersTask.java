@@ -2,7 +2,6 @@ package dev.coracle.internal.management.membership;
 
 import dev.coracle.internal.foundation.base.AddressValidator;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteReader;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
@@ -16,6 +15,7 @@ import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;
 import dev.coracle.raft.ConfChangeType;
@@ -112,7 +112,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private @Nullable String refusal(Membership members, LeaderTaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(sender));
+            return MemberIds.wireNameOf(sender) + Reason.NO_MEMBER.words();
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()
@@ -127,7 +127,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             boolean member = members.configuration().contains(id);
             if (change.type() == ConfChangeType.REMOVE_NODE) {
                 if (!member) {
-                    return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(id));
+                    return MemberIds.wireNameOf(id) + Reason.NO_MEMBER.words();
                 }
                 if (id == local.node().id()) {
                     return MemberIds.nameOf(id) + " is the leader; transfer leadership first";

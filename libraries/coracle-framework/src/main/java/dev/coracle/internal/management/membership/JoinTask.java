@@ -19,6 +19,7 @@ import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.machine.MemberTable;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;
 import dev.coracle.raft.ConfChangeType;
@@ -127,7 +128,10 @@ public record JoinTask(long id, String address, long incarnation) implements Dec
             String text = aboutAddress(address) + refusal;
             boolean busy = RpcClientUtils.is(CallException.Kind.DEADLINE, error)
                     || RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
-            reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbackFactory.refused(text));
+            reply.failed(
+                    busy
+                            ? NewVoterQuorumCheck.retryable(text)
+                            : ReplyCallbackFactory.refused(Reason.JOINER_ADDRESS, text));
             return;
         }
 
@@ -152,7 +156,8 @@ public record JoinTask(long id, String address, long incarnation) implements Dec
                     if (refusal.isEmpty()) {
                         next.run();
                     } else {
-                        reply.failed(ReplyCallbackFactory.refused(aboutAddress(address) + refusal));
+                        reply.failed(ReplyCallbackFactory.refused(
+                                Reason.FORMER_HOST_NEEDED, aboutAddress(address) + refusal));
                     }
                 });
     }
@@ -167,12 +172,9 @@ public record JoinTask(long id, String address, long incarnation) implements Dec
                 && address.equals(local.contacts().addressOf(member));
     }
 
-    /**
-     * Returns the prefix of the error message that tells a joining node that it cannot use its address yet. The prefix
-     * must never change, because joining nodes match on it, and the leader may run an earlier release.
-     */
-    public static String aboutAddress(String address) {
-        return "address: " + address + ": ";
+    /** Returns the start of the error that tells a joining node that it cannot use its address yet. */
+    private static String aboutAddress(String address) {
+        return Reason.JOINER_ADDRESS.words() + address + ": ";
     }
 
     private @Nullable String refusal(RemoteMemberIdentity found) {

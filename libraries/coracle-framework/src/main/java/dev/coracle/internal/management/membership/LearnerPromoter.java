@@ -2,7 +2,6 @@ package dev.coracle.internal.management.membership;
 
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.base.MemberLogger;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.settings.MemberTiming;
@@ -19,7 +18,8 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
@@ -90,7 +90,7 @@ public final class LearnerPromoter {
 
     /** Returns a warning that explains why the promotion is pending, or an empty list if none is pending. */
     public List<String> warnings() {
-        return isWaiting() ? List.of(warning()) : List.of();
+        return isWaiting() ? Warnings.of(Reason.AWAITS_VOTE, List.of(warning())) : List.of();
     }
 
     /**
@@ -102,7 +102,7 @@ public final class LearnerPromoter {
     }
 
     private String warning() {
-        return MemberIds.nameOf(node.id()) + Phrase.AWAITS_VOTE.words() + reason;
+        return MemberIds.nameOf(node.id()) + Reason.AWAITS_VOTE.words() + reason;
     }
 
     private boolean isWaiting() {
@@ -159,7 +159,7 @@ public final class LearnerPromoter {
             if (changed && isWaiting() && !node.hasStopped()) {
                 log.delay(warning());
             }
-            if (ProtocolErrorPhrase.WAITS_FOR_OTHERS.isIn(reason)) {
+            if (failure.reason() == Reason.WAITS_FOR_OTHERS) {
                 promoted.complete(VoidResult.DONE);
             }
             worker.schedule(this::catchUp, timing.electionNanos());

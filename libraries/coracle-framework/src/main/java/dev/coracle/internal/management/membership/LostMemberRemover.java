@@ -9,7 +9,8 @@ import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
 import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.ConfState;
 import java.time.Duration;
 import java.time.Instant;
@@ -90,7 +91,7 @@ public final class LostMemberRemover {
 
     /** Returns what the removal of each unresponsive member waits for. */
     public List<String> warnings() {
-        return warnings;
+        return Warnings.of(Reason.AUTOMATIC_REMOVAL, warnings);
     }
 
     public long removals() {
@@ -145,9 +146,9 @@ public final class LostMemberRemover {
                 ? "moves are paused; run `cluster resume-moves` after the maintenance"
                 : suspect.obstacle;
         String state = reason.isEmpty()
-                ? MemberIds.nameOf(id) + " is due for " + Phrase.AUTOMATIC_REMOVAL.words()
+                ? MemberIds.nameOf(id) + " is due for " + Reason.AUTOMATIC_REMOVAL.words()
                         + " once it has been unreachable for " + text(wait)
-                : "the " + Phrase.AUTOMATIC_REMOVAL.words() + " of " + MemberIds.nameOf(id) + " is blocked: " + reason;
+                : "the " + Reason.AUTOMATIC_REMOVAL.words() + " of " + MemberIds.nameOf(id) + " is blocked: " + reason;
         Duration left = wait.minusNanos(suspect.waitedNanos).truncatedTo(ChronoUnit.SECONDS);
         return state + " (remaining wait: " + text(left.isNegative() ? Duration.ZERO : left) + ")";
     }

@@ -376,7 +376,8 @@ public final class MembershipChangeRunner {
                     Failure.Kind.UNKNOWN,
                     failure.leader(),
                     "the change was partly applied (members: "
-                            + local.replica().membership().text() + "), retry to complete it: " + failure.text()));
+                            + local.replica().membership().text() + "), retry to complete it: " + failure.text(),
+                    failure.reason()));
         }
     }
 }

@@ -1,7 +1,6 @@
 package dev.coracle.internal.management.membership;
 
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.requests.local.GroupAddressBook;
 import dev.coracle.internal.requests.retry.LeaderTaskContext;
@@ -9,6 +8,7 @@ import dev.coracle.internal.requests.rpc.MemberRpcs;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
 import java.time.Duration;
@@ -181,7 +181,7 @@ final class NewVoterQuorumCheck {
 
     private void checkCommitIndex(Status status) {
         List<Long> stored = stored(status, index);
-        String refusal = refusal(stored, status);
+        Failure refusal = refusal(stored, status);
         if (refusal == null) {
             proposeBarrier();
         } else {
@@ -214,8 +214,8 @@ final class NewVoterQuorumCheck {
             List<Long> lagging = index <= status.hardState().commit()
                     ? List.of(status.id())
                     : VoterChange.without(change.before().voters(), stored(status, index));
-            refuse(describe(lagging, status)
-                    + ", so the current voters cannot make a change: start or repair each lagging member");
+            refuse(retryable(describe(lagging, status)
+                    + ", so the current voters cannot make a change: start or repair each lagging member"));
         });
     }
 
@@ -232,7 +232,7 @@ final class NewVoterQuorumCheck {
                 .filter(change.voters()::contains)
                 .filter(id -> dropsOnlyLagging || applied.contains(id))
                 .toList();
-        String refusal = refusal(proven, status);
+        Failure refusal = refusal(proven, status);
         boolean stale = local.clock().nanoTime() - barrierAppliedNanos > local.electionNanos();
         if (refusal != null) {
             waitOrRefuse(refusal, this::checkBarrier);
@@ -272,27 +272,31 @@ final class NewVoterQuorumCheck {
     }
 
     /** Returns the reason for refusing the membership change, or null if enough of the new voters are up to date. */
-    private @Nullable String refusal(List<Long> keepingUp, Status status) {
+    private @Nullable Failure refusal(List<Long> keepingUp, Status status) {
         List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(exemptJoiners::contains))
                 .toList();
         List<Long> laggingLearners = VoterChange.without(change.promoted(), proven);
         if (!laggingLearners.isEmpty()) {
-            return describe(laggingLearners, status)
-                    + ", and a learner is promoted only when it is up to date: start it, or let it catch up, and try again";
+            return retryable(
+                    describe(laggingLearners, status)
+                            + ", and a learner is promoted only when it is up to date: start it, or let it catch up, and try again");
         }
         List<Long> lagging = VoterChange.without(change.voters(), proven);
         if (need == Need.MAJORITY) {
             return change.hasMajority(proven)
                     ? null
-                    : describe(lagging, status)
+                    : retryable(describe(lagging, status)
                             + ", and would be needed for a majority after the change: start or repair"
-                            + " each lagging member, or remove it first";
+                            + " each lagging member, or remove it first");
         }
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
-                : describe(members, status) + ", and " + ProtocolErrorPhrase.WAITS_FOR_OTHERS.words()
-                        + ": start or repair each lagging member, or remove it if it does not come back";
+                : ReplyCallbackFactory.failure(
+                        Failure.Kind.CHANGE_PENDING,
+                        Reason.WAITS_FOR_OTHERS,
+                        describe(members, status) + ", and " + Reason.WAITS_FOR_OTHERS.words()
+                                + ": start or repair each lagging member, or remove it if it does not come back");
     }
 
     /**
@@ -308,7 +312,7 @@ final class NewVoterQuorumCheck {
                 .collect(Collectors.joining(", "));
     }
 
-    private void waitOrRefuse(String refusal, Consumer<Status> check) {
+    private void waitOrRefuse(Failure refusal, Consumer<Status> check) {
         if (lastPoll) {
             refuse(refusal);
             return;
@@ -325,9 +329,12 @@ final class NewVoterQuorumCheck {
      * or end with an unknown outcome. The failure kind is then {@code REFUSED_TRANSFER}, because callers of all
      * versions report that kind without retrying.
      */
-    private void refuse(String text) {
+    private void refuse(Failure refusal) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;
-        reply.failed(last ? ReplyCallbackFactory.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
+        reply.failed(
+                last
+                        ? ReplyCallbackFactory.failure(Failure.Kind.REFUSED_TRANSFER, refusal.reason(), refusal.text())
+                        : refusal);
     }
 
     private void fail(Failure failure) {

@@ -1,17 +1,19 @@
 package dev.coracle.internal.management.membership;
 
+import dev.coracle.StartException;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.settings.MemberTiming;
 import dev.coracle.internal.foundation.world.World;
 import dev.coracle.internal.requests.local.DeferredRaftNodeReference;
 import dev.coracle.internal.requests.local.MemberAddressTracker;
 import dev.coracle.internal.requests.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.directory.DataDirectory;
 import dev.coracle.internal.state.machine.ReplicatedState;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -187,9 +189,10 @@ public final class PeerAddressRediscovery {
 
     private void onAnnounced(@Nullable Throwable failure) {
         announcing.set(false);
-        String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (ProtocolErrorPhrase.NO_MEMBER.ends(text, MemberIds.wireNameOf(node.id()))) {
-            removal.stopAsUnknown(text);
+        if (failure != null
+                && RpcClientUtils.cause(failure) instanceof StartException refused
+                && refused.reason() == Reason.NO_MEMBER) {
+            removal.stopAsUnknown(String.valueOf(failure.getMessage()));
         }
     }
 }

@@ -4,7 +4,6 @@ import static dev.coracle.internal.foundation.bytes.WireFormat.NOTHING;
 
 import dev.coracle.Member;
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.bytes.ByteReader;
@@ -17,6 +16,7 @@ import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.requests.rpc.Rpc.Purpose;
 import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.state.machine.Membership;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -106,9 +106,9 @@ public record RoleChangeTask(
                 changes.stream().filter(change -> !isDone(change, current)).toList();
         MembershipChangeRunner steps =
                 new MembershipChangeRunner(local, MembershipChangeRunner.Goal.of(remaining), deadlineNanos, reply);
-        String refusal = refusal(members, remaining);
+        Failure refusal = refusal(members, remaining);
         if (refusal != null) {
-            reply.failed(ReplyCallbackFactory.refused(refusal));
+            reply.failed(refusal);
         } else if (remaining.isEmpty()) {
             List<Long> learners = MembershipChangeRunner.idsOf(ConfChangeType.ADD_LEARNER_NODE, changes);
             local.rules().awaitRelease(local, learners, deadlineNanos, reply);
@@ -129,14 +129,15 @@ public record RoleChangeTask(
         };
     }
 
-    private @Nullable String refusal(Membership members, List<ConfChangeSingle> remaining) {
+    private @Nullable Failure refusal(Membership members, List<ConfChangeSingle> remaining) {
         ConfState current = members.configuration();
         if (expected != null && !expected.isMetBy(current)) {
-            return "the members are " + members.text() + ", and not those that the change expects";
+            return ReplyCallbackFactory.refused(
+                    "the members are " + members.text() + ", and not those that the change expects");
         }
         for (ConfChangeSingle change : remaining) {
             if (!current.contains(change.nodeId())) {
-                return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(change.nodeId()));
+                return ReplyCallbackFactory.noMember(change.nodeId());
             }
         }
         return null;

@@ -5,7 +5,8 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.node.Vitals;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,7 +27,7 @@ public final class ClusterProblemReporter {
     private static final String UNSERVED = "groups without a leader, whose requests fail: ";
 
     private final List<MemberReport> reports;
-    private final List<String> found = new ArrayList<>();
+    private final List<Warnings.Warning> found = new ArrayList<>();
 
     private ClusterProblemReporter(List<MemberReport> reports) {
         this.reports = reports;
@@ -41,7 +42,11 @@ public final class ClusterProblemReporter {
         }
         problems.checkReachability();
         problems.checkMembers();
-        return List.copyOf(problems.found);
+        return new Warnings(problems.found);
+    }
+
+    private void add(String problem) {
+        found.add(new Warnings.Warning(Reason.NONE, problem));
     }
 
     private static Vitals leaderVitals(List<MemberReport> reports) {
@@ -71,12 +76,12 @@ public final class ClusterProblemReporter {
         if (serving <= 0 || reports.stream().anyMatch(report -> isVoter(report) && report.leader() != 0)) {
             return false;
         }
-        found.add("the hosts have no leader, which needs a majority of them, but " + serving + " of " + groups
+        add("the hosts have no leader, which needs a majority of them, but " + serving + " of " + groups
                 + " groups serve: their commands, queries and backups work");
-        found.add(
+        add(
                 "until the hosts have a leader, no host can join or be removed, and no group can be created, deleted, moved, recovered or restored");
         if (serving < groups) {
-            found.add(UNSERVED + (groups - serving));
+            add(UNSERVED + (groups - serving));
         }
         return true;
     }
@@ -89,21 +94,20 @@ public final class ClusterProblemReporter {
                         Collectors.mapping(
                                 report -> MemberIds.nameOf(report.member().id()), Collectors.joining(", ")))));
         if (reports.stream().noneMatch(MemberReport::isAnswered)) {
-            found.add("no member has reported its status, so it is unknown whether the cluster works");
+            add("no member has reported its status, so it is unknown whether the cluster works");
         } else if (followers.isEmpty()) {
-            found.add(
-                    "no member knows a leader, and nothing can be written: a majority of the voters must run and reach"
-                            + " each other");
+            add("no member knows a leader, and nothing can be written: a majority of the voters must run and reach"
+                    + " each other");
         } else if (followers.size() > 1) {
-            followers.forEach(
-                    (leader, names) -> found.add(MemberIds.nameOf(leader) + Phrase.DISPUTED_LEADER.words() + names));
+            followers.forEach((leader, names) -> found.add(new Warnings.Warning(
+                    Reason.DISPUTED_LEADER, MemberIds.nameOf(leader) + Reason.DISPUTED_LEADER.words() + names)));
         }
     }
 
     private void checkGroups() {
         int unserved = GroupCounts.unserved(reports);
         if (unserved > 0) {
-            found.add(UNSERVED + unserved);
+            add(UNSERVED + unserved);
         }
     }
 
@@ -112,18 +116,18 @@ public final class ClusterProblemReporter {
         long unreachable = 0;
         for (MemberReport report : reports) {
             if (!report.isAnswered()) {
-                found.add(MemberIds.nameOf(report.member().id()) + " does not answer: " + report.silence());
+                add(MemberIds.nameOf(report.member().id()) + " does not answer: " + report.silence());
                 unreachable += isVoter(report) && !report.isRunning() ? 1 : 0;
             } else if (leaderVitals(reports)
                     .silentPeers()
                     .contains(report.member().id())) {
-                found.add(MemberIds.nameOf(report.member().id())
+                add(MemberIds.nameOf(report.member().id())
                         + " runs, but its replies do not reach the leader: check the network between them");
                 unreachable += isVoter(report) ? 1 : 0;
             }
         }
         if (unreachable > 0 && voters - unreachable - 1 <= voters / 2 && voters - unreachable > voters / 2) {
-            found.add("the cluster cannot tolerate another failure: start the unreachable voters, or replace them");
+            add("the cluster cannot tolerate another failure: start the unreachable voters, or replace them");
         }
     }
 
@@ -139,12 +143,14 @@ public final class ClusterProblemReporter {
             }
             String name = MemberIds.nameOf(report.member().id());
             if (commit - report.applied() > MAX_HEALTHY_LAG) {
-                found.add(name + " is " + (commit - report.applied()) + " entries behind");
+                add(name + " is " + (commit - report.applied()) + " entries behind");
             }
             if (report.usableBytes() >= 0 && report.usableBytes() < MIN_FREE_BYTES) {
-                found.add(name + " has only " + (report.usableBytes() >> 20) + " MiB left on its disk");
+                add(name + " has only " + (report.usableBytes() >> 20) + " MiB left on its disk");
             }
-            report.warnings().forEach(warning -> found.add(name + ": " + warning));
+            found.addAll(Warnings.from(report.warnings())
+                    .reword(warning -> name + ": " + warning)
+                    .entries());
         }
     }
 }

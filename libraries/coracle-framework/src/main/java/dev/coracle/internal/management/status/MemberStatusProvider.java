@@ -15,6 +15,7 @@ import dev.coracle.internal.requests.version.MemberVersionProvider;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
 import java.time.Duration;
@@ -108,9 +109,7 @@ public final class MemberStatusProvider {
                     raft.configuration(),
                     raft.progress(),
                     view.members(),
-                    Stream.concat(warnings.stream().map(Supplier::get), Stream.of(status.warnings()))
-                            .flatMap(List::stream)
-                            .toList(),
+                    Warnings.join(Stream.concat(warnings.stream().map(Supplier::get), Stream.of(status.warnings()))),
                     counters.activity(status, unreadyReason(status)));
             groups.get().addTo(own, deadlineNanos, reply);
         }));

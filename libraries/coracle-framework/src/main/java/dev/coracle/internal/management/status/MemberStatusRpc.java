@@ -183,6 +183,7 @@ public final class MemberStatusRpc {
             out.int32(report.requiredLevel())
                     .int64(report.rollbackRemaining().toMillis())
                     .int32(report.release());
+            WarningCodes.write(report.warnings(), out);
         }
     }
 
@@ -202,7 +203,15 @@ public final class MemberStatusRpc {
         CompatibilityVersion stated = CompatibilityVersion.read(in);
         List<SnapshotTransfer> transfers = TRANSFERS.read(in);
         stated = stated.readLevel(in);
+        Heap heap = HEAP.read(in);
+        long sessionBytes = in.int64("sessionBytes");
+        List<Usage> usage = USAGE.read(in);
+        GroupCounts groups = GROUPS.read(in);
+        List<String> advice = TEXTS.read(in);
         boolean hasLevel = stated.covers(CompatibilityVersion.LEVEL_11);
+        int requiredLevel = hasLevel ? in.int32("requiredLevel") : 0;
+        Duration rollbackRemaining = Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0);
+        int release = hasLevel ? in.int32("release") : 0;
         return new MemberReport(
                 member,
                 "",
@@ -215,20 +224,20 @@ public final class MemberStatusRpc {
                 lastIndex,
                 snapshotIndex,
                 usableBytes,
-                warnings,
+                hasLevel ? WarningCodes.read(warnings, in) : warnings,
                 unreadyReason,
                 vitals,
                 stated.onDisk(),
                 stated.application(),
                 transfers,
                 stated.level(),
-                HEAP.read(in),
-                in.int64("sessionBytes"),
-                USAGE.read(in),
-                GROUPS.read(in),
-                TEXTS.read(in),
-                hasLevel ? in.int32("requiredLevel") : 0,
-                Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0),
-                hasLevel ? in.int32("release") : 0);
+                heap,
+                sessionBytes,
+                usage,
+                groups,
+                advice,
+                requiredLevel,
+                rollbackRemaining,
+                release);
     }
 }

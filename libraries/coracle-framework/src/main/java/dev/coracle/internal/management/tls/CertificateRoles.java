@@ -1,7 +1,6 @@
 package dev.coracle.internal.management.tls;
 
 import dev.coracle.internal.foundation.base.MemberIds;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.tcp.TlsCredentials;
@@ -180,7 +179,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     private Verdict notAMember() {
         return refused(
-                ProtocolErrorPhrase.NOT_A_MEMBERS_CERTIFICATE.words(),
+                "the certificate is not that of a member",
                 "the URI " + MEMBER + " and the member's host, or the URI " + MEMBER + "/ID");
     }
 

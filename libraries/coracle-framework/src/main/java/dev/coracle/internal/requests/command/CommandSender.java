@@ -225,7 +225,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             options.check.accept(command);
             return null;
         } catch (CommandRefusedException e) {
-            return ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+            return ReplyCallbackFactory.refused(e);
         }
     }
 

@@ -25,7 +25,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.host.NodeProgress;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.Objects;
@@ -274,8 +274,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                     .queryAsync(commands.decode(query), Duration.ofNanos(leftNanos))
                     .toCompletableFuture();
         }
-        throw new CommandRefusedException(Phrase.NO_QUERIES.words() + ": let "
-                + machine.getClass().getName() + " implement QueryableStateMachine");
+        throw new CommandRefusedException(
+                Reason.NO_QUERIES.words() + ": let " + machine.getClass().getName()
+                        + " implement QueryableStateMachine",
+                Reason.NO_QUERIES);
     }
 
     private void fail(Reply<R> reply, Throwable cause, boolean isOver) {
@@ -293,11 +295,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         } else if (isOver) {
             reply.failed(unfinished.expiry());
         } else {
-            reply.failed(ReplyCallbackFactory.failure(
-                    Failure.Kind.COMMAND_REFUSED,
+            reply.failed(
                     cause instanceof CommandRefusedException refusal
-                            ? refusal.getMessage()
-                            : Phrase.QUERY_THREW.words() + ApplicationCodeInvoker.describe(cause)));
+                            ? ReplyCallbackFactory.refused(refusal)
+                            : ReplyCallbackFactory.failure(
+                                    Failure.Kind.COMMAND_REFUSED,
+                                    Reason.QUERY_THREW,
+                                    Reason.QUERY_THREW.words() + ApplicationCodeInvoker.describe(cause)));
         }
     }
 }

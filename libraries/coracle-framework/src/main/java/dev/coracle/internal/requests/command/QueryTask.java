@@ -4,7 +4,6 @@ import static dev.coracle.internal.foundation.bytes.WireFormat.REST;
 
 import dev.coracle.Codec;
 import dev.coracle.Consistency;
-import dev.coracle.internal.foundation.base.ProtocolErrorPhrase;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.requests.retry.LeaderTask;
@@ -16,7 +15,7 @@ import dev.coracle.internal.requests.rpc.Rpc.Purpose;
 import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.node.transport.ForwardedRead;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +46,6 @@ public record QueryTask<R extends @Nullable Object>(
     public static final Rpc<FollowerQuery, byte[]> FOLLOWER_QUERY =
             Rpc.of(26, Role.MEMBER, Purpose.QUERY, FollowerQuery.FORMAT, REST).retried(Rpc.Retry.ON_TIMEOUT);
 
-    /** Begins the text of a stale query's failure on the local replica. */
-    public static final String FAILED_LOCALLY = "the local replica cannot serve the query: ";
-
     public QueryTask(
             byte[] query,
             Codec<R> results,
@@ -77,7 +73,8 @@ public record QueryTask<R extends @Nullable Object>(
     public static Failure notRepeated(String harm) {
         return ReplyCallbackFactory.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                ProtocolErrorPhrase.HARMFUL_QUERY.words() + harm + Phrase.QUERY_NOT_RETRIED.words()
+                Reason.QUERY_NOT_RETRIED,
+                "the query " + harm + Reason.QUERY_NOT_RETRIED.words()
                         + ". Make it faster, or answer it on another thread with queryAsync");
     }
 
@@ -102,7 +99,7 @@ public record QueryTask<R extends @Nullable Object>(
     /** Falls back to a linearizable query if the local replica has failed. */
     @Override
     public @Nullable LeaderTask<R> substituteAfter(Failure failure) {
-        boolean fallsBack = consistency == Consistency.STALE && failure.text().startsWith(FAILED_LOCALLY);
+        boolean fallsBack = consistency == Consistency.STALE && failure.reason() == Reason.LOCAL_REPLICA_FAILED;
         return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
     }
 

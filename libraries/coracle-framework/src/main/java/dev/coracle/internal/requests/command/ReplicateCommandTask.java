@@ -14,6 +14,8 @@ import dev.coracle.internal.requests.retry.SessionCommandCallback;
 import dev.coracle.internal.state.machine.ClientSessionTable;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +62,9 @@ public abstract class ReplicateCommandTask<R extends @Nullable Object> implement
         if (outcome instanceof ClientSessionTable.Outcome.Applied applied) {
             reply.done((R) applied.result());
         } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
-            Failure failure = ReplyCallbackFactory.failure(refused.kind(), refused.text());
+            Reason reason =
+                    PhraseMatcher.ofStoredRefusal(refused.kind() == Failure.Kind.COMMAND_REFUSED, refused.text());
+            Failure failure = ReplyCallbackFactory.failure(refused.kind(), reason, refused.text());
             // If the session table refuses a command, that normally proves that no earlier attempt of the command was
             // applied either. SESSION_EXPIRED proves nothing, because the record of earlier attempts expired with the
             // session.

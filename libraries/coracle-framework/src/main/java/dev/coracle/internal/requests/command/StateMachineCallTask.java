@@ -12,7 +12,7 @@ import dev.coracle.internal.requests.rpc.Rpc;
 import dev.coracle.internal.requests.rpc.Rpc.Purpose;
 import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,8 +73,10 @@ public record StateMachineCallTask<R extends @Nullable Object>(
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (receiver == null) {
-            reply.failed(ReplyCallbackFactory.refused(Phrase.NO_CALLS.words()
-                    + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
+            reply.failed(ReplyCallbackFactory.refused(
+                    Reason.NO_CALLS,
+                    Reason.NO_CALLS.words()
+                            + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
         } else {
             receiver.submit(this, deadlineNanos, reply);
         }

@@ -16,7 +16,6 @@ import dev.coracle.internal.state.machine.CoracleLogFormat;
 import dev.coracle.internal.state.machine.RunningCommandTracker;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Check;
 import java.time.Instant;
@@ -414,9 +413,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
                             ApplicationCodeInvoker.call(
                                     commands::decode, next.task().request())));
                 } catch (ApplicationCodeInvoker.FailedException e) {
-                    calls.refuse(
-                            next,
-                            ReplyCallbackFactory.refused(Phrase.UNDECODABLE_CALL.words() + ": " + e.getMessage()));
+                    calls.refuse(next, ReplyCallbackFactory.refused("the call cannot be decoded: " + e.getMessage()));
                 }
             }
             return Optional.empty();

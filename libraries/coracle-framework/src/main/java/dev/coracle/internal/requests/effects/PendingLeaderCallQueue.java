@@ -7,7 +7,7 @@ import dev.coracle.internal.requests.retry.PendingRequestTracker;
 import dev.coracle.internal.requests.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.Check;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -167,8 +167,10 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             failed.addAll(remove(call -> true));
             Waiting<R> slow = running;
             if (slow != null) {
-                Failure hung = ReplyCallbackFactory.refused(Phrase.HUNG_CALL.words()
-                        + " the state machine of its leader, so it is not repeated at another member. Make it faster");
+                Failure hung = ReplyCallbackFactory.refused(
+                        Reason.HUNG_CALL,
+                        Reason.HUNG_CALL.words()
+                                + " the state machine of its leader, so it is not repeated at another member. Make it faster");
                 worker.schedule(
                         () -> refuse(slow, hung),
                         Math.max(0, runningSinceNanos + HANG_TIMEOUTS * timing.electionNanos() - timing.nanoTime()));

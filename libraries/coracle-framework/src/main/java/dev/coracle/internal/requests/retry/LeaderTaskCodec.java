@@ -10,6 +10,8 @@ import dev.coracle.internal.foundation.bytes.ByteWriter;
 import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.foundation.records.LenientResultDecoder;
 import dev.coracle.node.Failure;
+import dev.coracle.node.text.PhraseMatcher;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -45,9 +47,7 @@ public final class LeaderTaskCodec {
      */
     private static final int NULL_RESULT = 255;
 
-    /**
-     * A byte that is appended to an encoded failure if the command was committed and then refused when it was applied.
-     */
+    /** The byte after a failure's text if the command was committed and then refused when it was applied. Otherwise that byte is 0. The code of the failure's {@link Reason} follows. */
     private static final byte REFUSED_BY_LOG = 1;
 
     /**
@@ -152,7 +152,8 @@ public final class LeaderTaskCodec {
             ApplicationCodeInvoker.run(writer -> task.writeResult(result, writer), out);
         } catch (ApplicationCodeInvoker.FailedException e) {
             if (result == null) {
-                return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
+                return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result")
+                        .toByteArray();
             }
             e.log(new MemberLogger(group).named("a request succeeded, but its result cannot be encoded"));
             return failure(ReplyCallbackFactory.failure(
@@ -179,24 +180,26 @@ public final class LeaderTaskCodec {
     }
 
     public static byte[] refusalByLog(Failure refusal) {
-        return new ByteWriter().rest(failure(refusal)).int8(REFUSED_BY_LOG).toByteArray();
+        return failure(refusal, REFUSED_BY_LOG);
     }
 
     public static byte[] failure(Failure failure) {
+        return failure(failure, 0);
+    }
+
+    private static byte[] failure(Failure failure, int origin) {
         int number = 0;
         while (KINDS[number] != failure.kind()) {
             number++;
         }
-        return failure(number, failure.leader(), failure.text());
+        return failure(number, failure.leader(), failure.text())
+                .int8(origin)
+                .int8(failure.reason().code())
+                .toByteArray();
     }
 
-    private static byte[] failure(int number, long leader, String text) {
-        return new ByteWriter()
-                .bool(false)
-                .int8(number)
-                .int64(leader)
-                .text(text)
-                .toByteArray();
+    private static ByteWriter failure(int number, long leader, String text) {
+        return new ByteWriter().bool(false).int8(number).int64(leader).text(text);
     }
 
     @SuppressWarnings("NullAway") // A Response may hold a null result.
@@ -206,12 +209,7 @@ public final class LeaderTaskCodec {
             return new Response<>(null, null, false);
         }
         ByteReader in = new ByteReader(reply);
-        Failure failure = readFailure(in);
-        if (failure == null) {
-            return new Response<>(null, task.readResult(in, written), false);
-        }
-        byte[] rest = in.rest();
-        return new Response<>(failure, null, rest.length > 0 && rest[0] == REFUSED_BY_LOG);
+        return in.bool("done") ? new Response<>(null, task.readResult(in, written), false) : readFailed(in);
     }
 
     /** Returns whether an encoded response carries a result, which may be null, rather than a failure. */
@@ -241,13 +239,20 @@ public final class LeaderTaskCodec {
      * the result.
      */
     public static @Nullable Failure readFailure(ByteReader in) throws MalformedException {
-        if (in.bool("done")) {
-            return null;
-        }
+        return in.bool("done") ? null : readFailed(in).failure();
+    }
+
+    @SuppressWarnings("NullAway") // A failed response has no result.
+    private static <T extends @Nullable Object> Response<T> readFailed(ByteReader in) throws MalformedException {
         int number = in.int8("kind");
         long leader = in.int64("leader");
         String text = in.text("text");
         // A failure kind from a newer version counts as an unknown outcome.
-        return new Failure(number < KINDS.length ? KINDS[number] : Failure.Kind.UNKNOWN, leader, text);
+        Failure.Kind kind = number < KINDS.length ? KINDS[number] : Failure.Kind.UNKNOWN;
+        boolean refusedByLog = in.hasMore() && in.int8("origin") == REFUSED_BY_LOG;
+        Reason reason = in.hasMore()
+                ? Reason.of(in.int8("reason"))
+                : kind == Failure.Kind.COMMAND_REFUSED ? PhraseMatcher.ofRefusal(text) : PhraseMatcher.ofFailure(text);
+        return new Response<>(new Failure(kind, leader, text, reason), null, refusedByLog);
     }
 }

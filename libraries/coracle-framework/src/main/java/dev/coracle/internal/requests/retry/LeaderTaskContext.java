@@ -16,7 +16,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
 import java.time.Duration;
@@ -243,7 +243,7 @@ public record LeaderTaskContext(
 
     /** Returns the failure that makes a {@link RetryingRequest} retry with a new deadline. */
     public Failure awaitingTasks() {
-        return new Failure(Failure.Kind.CHANGE_PENDING, node.id(), Phrase.AWAITS_TASKS.words());
+        return new Failure(Failure.Kind.CHANGE_PENDING, node.id(), Reason.AWAITS_TASKS.words(), Reason.AWAITS_TASKS);
     }
 
     /** Waits for the running tasks, and then calls {@code next} with a deadline that is {@code timeoutNanos} away. */

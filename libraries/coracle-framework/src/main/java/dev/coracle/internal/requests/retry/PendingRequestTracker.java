@@ -10,7 +10,7 @@ import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.future.RequestPromise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
@@ -212,7 +212,7 @@ public final class PendingRequestTracker {
         };
         Throwable cause = null;
         if (failure.kind() == Failure.Kind.COMMAND_REFUSED) {
-            cause = new CommandRefusedException(failure.text());
+            cause = new CommandRefusedException(failure.text(), failure.reason());
         } else if (kind == RaftException.Kind.STOPPED || kind == RaftException.Kind.UNKNOWN) {
             // Attach the error that stopped the member, since this command may have caused it.
             cause = origin.failure();
@@ -222,7 +222,7 @@ public final class PendingRequestTracker {
             certainty = RaftException.Certainty.UNKNOWN;
             text += "; the command may have been applied before the session was resumed";
         }
-        return new RaftException(kind, certainty, origin.leader(failure.leader()), text, cause);
+        return new RaftException(kind, certainty, origin.leader(failure.leader()), text, cause, failure.reason());
     }
 
     /**
@@ -304,10 +304,10 @@ public final class PendingRequestTracker {
 
         @Override
         public void failed(Failure failure) {
-            // On the wire, only its text distinguishes a query's exception from a refusal.
+
             if (onFailure.equals(countFailedRead)
                     && failure.kind() == Failure.Kind.COMMAND_REFUSED
-                    && Phrase.QUERY_THREW.begins(failure.text())) {
+                    && failure.reason() == Reason.QUERY_THREW) {
                 failQuery(RaftException.Kind.APPLICATION, failure.text(), null);
             } else {
                 fail(exception(failure));
@@ -346,7 +346,7 @@ public final class PendingRequestTracker {
             } else {
                 failQuery(
                         RaftException.Kind.APPLICATION,
-                        Phrase.QUERY_THREW.words() + failure.getMessage(),
+                        Reason.QUERY_THREW.words() + failure.getMessage(),
                         failure.thrown());
             }
         }

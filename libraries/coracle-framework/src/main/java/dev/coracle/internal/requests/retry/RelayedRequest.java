@@ -143,7 +143,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {
-            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, text));
+            future.completeExceptionally(new StartException(StartException.Kind.REFUSED, text, null, failure.reason()));
         } else {
             anyReplied = true;
             retry(new Failure(failure.kind(), failure.leader(), text), address);

@@ -7,7 +7,7 @@ import dev.coracle.internal.foundation.records.CodecSchema;
 import dev.coracle.internal.foundation.records.LenientResultDecoder;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -309,7 +309,7 @@ public final class RetryingRequest<T extends @Nullable Object>
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
         lastFailure = failure;
-        if (Phrase.AWAITS_TASKS.isIn(failure.text()) && deadlineNanos - firstDeadlineNanos < MAX_EXTENSION_NANOS) {
+        if (failure.reason() == Reason.AWAITS_TASKS && deadlineNanos - firstDeadlineNanos < MAX_EXTENSION_NANOS) {
             // A planned handover's timeout begins only when the leader's tasks have finished.
             deadlineNanos = route.nanoTime() + backoffNanos + timeoutNanos;
             onAwaitingTasks.run();
@@ -418,7 +418,8 @@ public final class RetryingRequest<T extends @Nullable Object>
             reply.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
         } else {
             String later = failure.text().equals(earlier.text()) ? "" : "; a later attempt failed: " + failure.text();
-            reply.failed(new Failure(earlier.kind(), earlier.leader(), earlier.text() + later));
+            Reason reason = earlier.reason() == Reason.NONE ? failure.reason() : earlier.reason();
+            reply.failed(new Failure(earlier.kind(), earlier.leader(), earlier.text() + later, reason));
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.coracle.internal.state.effects;
 import dev.coracle.internal.foundation.bytes.Checksums;
 import dev.coracle.internal.state.machine.ClientSessionTable;
 import dev.coracle.node.Failure;
-import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -21,7 +21,7 @@ sealed interface KeyOutcome {
     private static ClientSessionTable.Outcome reused(String where) {
         return new ClientSessionTable.Outcome.Refused(
                 Failure.Kind.REFUSED_CONFIG,
-                Phrase.REUSED_KEY.words() + where + "; give each command a key of its own");
+                Reason.REUSED_KEY.words() + where + "; give each command a key of its own");
     }
 
     /**

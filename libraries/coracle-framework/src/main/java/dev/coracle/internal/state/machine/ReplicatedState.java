@@ -313,7 +313,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             try {
                 return apply(entry, command.payload());
             } catch (CommandRefusedException e) {
-                return ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+                return ReplyCallbackFactory.refused(e);
             }
         }
         if (envelope instanceof EntryEnvelope.InSession command) {

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
+import dev.coracle.node.text.Reason;
 import dev.coracle.store.StoreException;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
@@ -40,7 +41,8 @@ public final class StoreExceptionFactory {
             return raft.kind() != RaftException.Kind.REFUSED
                     || raft.certainty() != RaftException.Certainty.NOT_DONE
                     || StoreErrorMessagePrefix.STARTING.matches(raft)
-                    || StoreErrorMessagePrefix.MEMBER_FAULT.matches(raft);
+                    || raft.reason() == Reason.QUERY_THREW
+                    || raft.reason() == Reason.QUERY_NOT_RETRIED;
         }
         return is(StoreException.Kind.OVERLOADED, failure);
     }
@@ -84,6 +86,7 @@ public final class StoreExceptionFactory {
                 raft.certainty(),
                 raft.leader().orElse(null),
                 String.valueOf(raft.getMessage()),
-                raft.getCause());
+                raft.getCause(),
+                raft.reason());
     }
 }

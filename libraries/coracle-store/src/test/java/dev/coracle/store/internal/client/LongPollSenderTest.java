@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
+import dev.coracle.node.text.Reason;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
@@ -112,7 +113,8 @@ class LongPollSenderTest extends StubConnection {
                 RaftException.Certainty.NOT_DONE,
                 null,
                 text,
-                new CommandRefusedException(text)));
+                new CommandRefusedException(text),
+                Reason.QUERY_THREW));
         Watch watch = watches.follow(KEY, 1, events -> {});
 
         passRounds(3);

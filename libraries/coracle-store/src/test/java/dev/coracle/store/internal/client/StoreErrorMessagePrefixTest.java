@@ -11,7 +11,7 @@ class StoreErrorMessagePrefixTest {
     @Test
     void theWordsAreThoseThatReleasedVersionsSendAndExpect() {
         assertThat(Arrays.stream(StoreErrorMessagePrefix.values()).map(StoreErrorMessagePrefix::words))
-                .containsExactly("the store is starting", "the store is full: ", "the query ");
+                .containsExactly("the store is starting", "the store is full: ");
     }
 
     @Test
