@@ -101,9 +101,10 @@ class InspectorTest {
             raft.propose("one").join();
             raft.snapshot().join();
         }
+        // The version is 6 if the snapshot precedes the record of the command's outcome.
         assertThat(metadata(root.resolve("v"), Inspector.Format.TABLE))
-                .contains("Its version | 2, a state on the heap, with client sessions\n");
-        assertThat(metadata(root.resolve("v"), JSON)).contains(",\"version\":2,");
+                .containsPattern("Its version \\| [26], a state on the heap, with client sessions\n");
+        assertThat(metadata(root.resolve("v"), JSON)).containsPattern(",\"version\":[26],");
     }
 
     @Test

@@ -218,13 +218,12 @@ public final class OutcomeDivergenceDetector {
     }
 
     /**
-     * Returns the outcomes that await another member's record, as a context that has their term in place of the time.
-     * A snapshot stores them, because it may have to take effect before the record arrives.
+     * Returns the outcomes that have no record, as a context that has their term in place of the time. A snapshot
+     * stores them, because it may have to take effect before the record arrives. The leader's does so too, so that all
+     * snapshots of one index are equal.
      */
     Bytes unchecked() {
-        return size == 0 || term == ledTerm
-                ? Bytes.EMPTY
-                : Bytes.of(new OutcomeRecord(first, Arrays.copyOf(open, size)).toContext(term));
+        return size == 0 ? Bytes.EMPTY : Bytes.of(new OutcomeRecord(first, Arrays.copyOf(open, size)).toContext(term));
     }
 
     /**

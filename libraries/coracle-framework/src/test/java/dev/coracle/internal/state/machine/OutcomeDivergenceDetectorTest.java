@@ -236,12 +236,12 @@ class OutcomeDivergenceDetectorTest {
     }
 
     @Test
-    void theLeadersSnapshotHasNoOutcomes() throws Exception {
+    void theLeadersSnapshotEqualsAFollowers() throws Exception {
         Member leader = new Member(10);
         leader.state.outcomes().onElected(TERM);
         leader.deposit(11);
 
-        assertThat(snapshotOf(leader)).startsWith("436f7261536e6170" + "00000002");
+        assertThat(snapshotOf(leader)).isEqualTo(SNAPSHOT);
     }
 
     private static String snapshotOf(Member member) throws IOException {
