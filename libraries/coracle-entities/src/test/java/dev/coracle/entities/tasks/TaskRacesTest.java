@@ -2,6 +2,7 @@ package dev.coracle.entities.tasks;
 
 import static dev.coracle.entities.tasks.Booking.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.entities.Entities;
@@ -11,6 +12,7 @@ import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
@@ -268,6 +270,51 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         assertThat(started()).isEmpty();
         now = now.minus(Duration.ofDays(24));
         assertThat(started()).containsExactly("ann");
+    }
+
+    @Test
+    void aResultRunsInTheBatchOfItsOutcomeUnlessItMayHaveToBeBlamed() {
+        services.add(CHARGE, (cents, attempt) -> cents == 0 ? new Pay(-1) : new Booking.Note("paid"));
+        for (int i = 0; i < 600; i++) {
+            assertThat(storesResult(pay("first" + i, 1))).isTrue();
+        }
+        Batch batch = pay("ann", 1);
+        assertThat(batch.writes().stream().map(write -> (char) write.key()[0])).containsExactly('Q', 'r', 's');
+        assertThat(admin.inspect("ann").join().state().orElseThrow()).contains("paid");
+        assertThat(shard.storedWork().timers()).isZero();
+
+        assertThat(storesResult(pay("bob", 0))).isTrue();
+        assertThat(parked()).extracting(ParkedWork::key, ParkedWork::attempts).containsExactly(tuple("bob", 1));
+
+        admin.pause("Note").join();
+        assertThat(storesResult(pay("eve", 1))).isTrue();
+        assertThat(admin.inspect("eve").join().state().orElseThrow()).doesNotContain("paid");
+        admin.resume("Note").join();
+        assertThat(admin.inspect("eve").join().state().orElseThrow()).contains("paid");
+
+        bookings.of("joe").call(new Pay(1)).join();
+        assertThat(changeLeader()).containsExactly("joe");
+        assertThat(storesResult(finishAttempt())).isTrue();
+    }
+
+    private Batch pay(String key, long cents) {
+        bookings.of(key).call(new Pay(cents)).join();
+        return finishAttempt();
+    }
+
+    /** Returns the batch with the outcome of the only attempt. */
+    private Batch finishAttempt() {
+        attempts.remove(0).run();
+        Batch batch = (Batch) decide().orElseThrow();
+        shard.apply(batch, log);
+        settle();
+        return batch;
+    }
+
+    private static boolean storesResult(Batch batch) {
+        return batch.writes().stream()
+                .anyMatch(write ->
+                        write.key()[0] == RowKeys.OWNED && RowKeys.isTimer(write.key()) && write.value() != null);
     }
 
     /** Released bytes must stay readable. */

@@ -34,6 +34,9 @@ public final class ShardBatchBuilder {
      */
     static final int MAX_ROUNDS = 512;
 
+    /** The maximum time that a batch gets in addition, because starting tasks has used up its turn. */
+    private static final long MAX_EXTRA_NANOS = 10_000_000;
+
     /** While a leader is postponing all timers and messages, it checks at this interval whether they may run again. */
     private static final long HOLD_MILLIS = 50;
 
@@ -119,7 +122,13 @@ public final class ShardBatchBuilder {
                     new TimerAndMessageRunner(turn, batch, queue, handlers, suspects, paused, cursors, dropped);
             if (jobs.resolveMark()) {
                 sources.clear();
-            } else if (!addJobs(jobs, sources)) {
+            } else if (addJobs(jobs, sources)) {
+                sources.set(sources.indexOf(outcomes), () -> {
+                    boolean hasMore = outcomes.getAsBoolean();
+                    jobs.runNewResult();
+                    return hasMore;
+                });
+            } else {
                 wakeMillis = batch.nowMillis + HOLD_MILLIS;
             }
         } else {
@@ -192,9 +201,12 @@ public final class ShardBatchBuilder {
      */
     private static void fill(
             List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {
+        // The threads of new tasks often preempt this one. Without extra time, a batch would then hold a single round.
+        long spentNanos = turn.elapsedNanos();
+        long endNanos = spentNanos + Math.min(spentNanos, MAX_EXTRA_NANOS);
         for (int round = 0; round < MAX_ROUNDS && !sources.isEmpty(); round++) {
             for (Iterator<BooleanSupplier> open = sources.iterator(); open.hasNext(); ) {
-                if (isFull.getAsBoolean() || (round > 0 && turn.isOver())) {
+                if (isFull.getAsBoolean() || (round > 0 && turn.isOver() && turn.elapsedNanos() >= endNanos)) {
                     return;
                 }
                 if (!open.next().getAsBoolean()) {

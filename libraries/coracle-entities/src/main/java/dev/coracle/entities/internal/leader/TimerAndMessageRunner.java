@@ -110,6 +110,7 @@ record TimerAndMessageRunner(
         } else if (lane == PendingTimerOrMessage.Lane.INBOX
                 && letter != null
                 && letter.reason() == null
+                && batch.mayHaveBlockedMessages()
                 && batch.blockedMessages.exists(job.key())) {
             jobs.remove(job);
             batch.blockedMessages.append(letter);
@@ -124,6 +125,15 @@ record TimerAndMessageRunner(
             return runOrSkip(job, lane);
         }
         return true;
+    }
+
+    /** Runs the batch's {@linkplain UncommittedBatchState#newResult new result}, which then need not be stored. */
+    void runNewResult() {
+        PendingTimerOrMessage job = batch.newResult == null ? null : jobs.at(batch.newResult);
+        batch.newResult = null;
+        if (job != null && !paused.includes(job) && maybeRun(job) == Outcome.FINISHED) {
+            batch.timers.omitIfRemoved(job.row(), Objects.requireNonNull(job.timer()));
+        }
     }
 
     /**

@@ -34,6 +34,10 @@ public final class UncommittedBatchState {
     public final boolean storesCauses;
     public ShardCountersAndCursors.@Nullable Mark mark;
     public ShardFence fence;
+
+    /** The row of the timer that was just added for a task's outcome, if it may run in this batch; otherwise null. */
+    public byte @Nullable [] newResult;
+
     public final List<ShardCountersAndCursors.Suspicion> suspicions;
     public final DueTimeIndex timerIndex;
     public final DueTimeIndex retryIndex;
@@ -120,6 +124,11 @@ public final class UncommittedBatchState {
      */
     public long waitingJobs(String entity) {
         return metadata.received() - inbox.taken + blockedMessages.length(entity) + parking.count;
+    }
+
+    /** Returns false if no entity has a queue of blocked messages. */
+    public boolean mayHaveBlockedMessages() {
+        return parking.count + blockedMessages.count > 0;
     }
 
     public long bytes() {

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -54,10 +55,20 @@ final class EffectCollector<C> implements Effects<C> {
      *
      * @param name the topic, recipient or timer
      * @param number the key hash of a message, or the due time of a timer; otherwise 0
+     * @param outbox the outbox of an event or message; otherwise null
      */
     // An array component is harmless in this record, because equals() is never called.
     @SuppressWarnings("ArrayRecordComponent")
-    private record Call(Kind kind, String name, long number, byte[] payload) {}
+    private record Call(
+            Kind kind,
+            String name,
+            long number,
+            byte[] payload,
+            @Nullable OutboxQueueId outbox) {
+        Call(Kind kind, String name, long number, byte[] payload) {
+            this(kind, name, number, payload, null);
+        }
+    }
 
     private static final byte[] NO_PAYLOAD = {};
 
@@ -91,7 +102,8 @@ final class EffectCollector<C> implements Effects<C> {
 
     @Override
     public <T> void emit(Topic<T> topic, T event) {
-        calls().add(new Call(Kind.EVENT, topic.name(), 0, topic.codec().encode(event)));
+        calls().add(new Call(
+                Kind.EVENT, topic.name(), 0, topic.codec().encode(event), OutboxQueueId.ofTopic(topic.name())));
     }
 
     @Override
@@ -123,7 +135,8 @@ final class EffectCollector<C> implements Effects<C> {
         }
         MessagePayload message = new MessagePayload(
                 recipient.keyHash(), recipient.commandVersion().applyAsInt(command), recipient.type(), bytes);
-        calls().add(new Call(Kind.MESSAGE, recipient.name(), recipient.keyHash(), message.encode()));
+        OutboxQueueId outbox = state.outboxes.addressOf(recipient.name(), recipient.keyHash());
+        calls().add(new Call(Kind.MESSAGE, recipient.name(), recipient.keyHash(), message.encode(), outbox));
     }
 
     @Override
@@ -193,10 +206,8 @@ final class EffectCollector<C> implements Effects<C> {
         };
     }
 
-    private OutboxQueueId outboxOf(Call call) {
-        return call.kind == Kind.EVENT
-                ? OutboxQueueId.ofTopic(call.name)
-                : state.outboxes.addressOf(call.name, call.number);
+    private static OutboxQueueId outboxOf(Call call) {
+        return Objects.requireNonNull(call.outbox);
     }
 
     /**
