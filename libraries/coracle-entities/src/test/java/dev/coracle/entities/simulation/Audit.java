@@ -138,8 +138,8 @@ final class Audit {
 
     /** Returns the past of a replica after it has applied an entry. */
     synchronized Past onApplied(Life life, Past before, ShardRequest input, long index) {
-        Past after;
-        if (input instanceof Letter letter) {
+        Past after = input instanceof Batch batch ? onBatch(life, before, batch, index) : before;
+        for (Letter letter : Mail.lettersIn(input)) {
             Past.Received received = Past.Received.of(letter);
             Mail mail = received.mail();
             require(
@@ -154,9 +154,10 @@ final class Audit {
             } else if (mail.isBetweenTypes() && !mail.mayBounce()) {
                 seen.add(mail.step().kind() + " between types");
             }
-            after = before.then(received, mail.to(), model -> model.inbox.add(mail));
-        } else {
-            after = onBatch(life, before, (Batch) input, index);
+            after = after.then(received, mail.to(), model -> model.inbox.add(mail));
+        }
+        if (input instanceof ShardRequest.Letters) {
+            seen.add("merged messages");
         }
         advance(life, after, index, after.length - before.length);
         return after;
@@ -222,6 +223,10 @@ final class Audit {
                 applied,
                 sent,
                 events);
+        if (applied.stream().anyMatch(run -> run.step.kind() == Step.Kind.RESULT)
+                && batch.writes().stream().noneMatch(write -> write.key()[0] == RowKeys.TIMERS)) {
+            seen.add("a result without a timer");
+        }
         boolean isUncommitted = life.origin instanceof GroupLifecycleChange.Recovery recovery
                 && index > recovery.commit()
                 && index < life.firstOwnIndex;

@@ -48,9 +48,8 @@ public final class InboxWriteBuffer implements RowStore {
     }
 
     @Override
-    public void addMessage(Batch.Write metadata, Batch.Write message) {
-        buffer.add(metadata);
-        buffer.add(message);
+    public void addMessages(List<Batch.Write> writes) {
+        writes.forEach(buffer::add);
         if (buffer.bytes() > MAX_BYTES) {
             flush();
         }
