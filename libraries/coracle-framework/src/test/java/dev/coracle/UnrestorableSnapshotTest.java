@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.node.StorageException;
 import dev.coracle.testsupport.Await;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -83,6 +84,21 @@ class UnrestorableSnapshotTest {
         try (Raft<String, Long, Counter> raft = member("a", SOUND).start()) {
             assertThat(raft.propose("two").join()).isEqualTo(2);
         }
+    }
+
+    @Test
+    void aFullDiskIsNotBlamedOnTheApplicationsVersion() throws Exception {
+        try (Raft<String, Long, Counter> raft = member("a", SOUND).start()) {
+            raft.propose("one").join();
+            raft.snapshot().join();
+        }
+        Restore full = in -> {
+            throw new IllegalStateException("the copy failed", new IOException("No space left on device"));
+        };
+        assertThatThrownBy(() -> member("a", full).start().close())
+                .isInstanceOf(StorageException.class)
+                .hasMessageContainingAll("No space left on device", "Free some disk space")
+                .hasMessageNotContaining("version");
     }
 
     @Test

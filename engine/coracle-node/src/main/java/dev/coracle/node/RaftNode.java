@@ -136,7 +136,7 @@ public final class RaftNode implements AutoCloseable {
         AtomicLong releasableIndex = new AtomicLong();
         storageWriter = new StorageWriter(settings, log, writes, written, releasableIndex, lifecycle, this::helpLoop);
         applier = new StateMachineApplier(
-                settings, stateMachine, snapshots, work, done, lifecycle, this::onApplierDone, RestoreException::new);
+                settings, stateMachine, snapshots, work, done, lifecycle, this::onApplierDone, RestoreException::of);
         snapshotWriter =
                 new SnapshotWriter(settings, snapshots, snapshotWork, snapshotResults, lifecycle, this::wakeLoop);
         WorkerQueues channels = new WorkerQueues(

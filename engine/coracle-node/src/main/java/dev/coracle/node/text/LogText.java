@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Makes the application's text and exceptions safe to log. They may quote a caller's input, which could forge a line. */
+/** Examines the application's text and exceptions, and makes them safe to log. They may quote a caller's input, which could forge a line. */
 public final class LogText {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
@@ -47,5 +47,11 @@ public final class LogText {
         } catch (Throwable unprintable) {
             return new Throwable(thrown.getClass().getName());
         }
+    }
+
+    /** Returns whether a message has the words of Unix, Windows or SQLite for a full disk. */
+    public static boolean saysDiskIsFull(String message) {
+        return message.matches(
+                "(?s).*(No space left on device|Dis[ck] quota exceeded|not enough space on the disk|database or disk is full).*");
     }
 }

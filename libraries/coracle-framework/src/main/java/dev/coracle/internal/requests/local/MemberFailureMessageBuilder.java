@@ -8,12 +8,12 @@ import dev.coracle.internal.state.machine.RunningCommandTracker;
 import dev.coracle.internal.state.machine.SnapshotStubGuard;
 import dev.coracle.internal.state.machine.StateDivergedException;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +24,6 @@ public final class MemberFailureMessageBuilder {
     static final String OUT_OF_MEMORY =
             "the process has run out of memory. No acknowledged write is lost. Stop the process, since"
                     + " other parts of it may have failed as well, and give it more memory, or smaller commands and limits";
-
-    /** Matches the errors for a full disk of Unix, Windows and SQLite. */
-    private static final Pattern DISK_FULL = Pattern.compile(
-            "No space left on device|Dis[ck] quota exceeded|not enough space on the disk|database or disk is full");
 
     /** Limits the search in a chain of causes, which could contain a cycle. */
     private static final int MAX_CAUSES = 10;
@@ -98,7 +94,7 @@ public final class MemberFailureMessageBuilder {
         // A parser may throw an UncheckedIOException too, and any message may quote the command.
         Optional<String> diskError = causesOf(thrown)
                 .map(ApplicationCodeInvoker::describe)
-                .filter(text -> DISK_FULL.matcher(text).find())
+                .filter(LogText::saysDiskIsFull)
                 .findFirst()
                 .or(() -> Optional.of(ApplicationCodeInvoker.describe(thrown))
                         .filter(text -> thrown instanceof UncheckedIOException));
