@@ -10,9 +10,11 @@ import dev.coracle.effects.Once;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +66,61 @@ class LogLinesTest {
             assertThat(messages())
                     .anyMatch(text -> text.startsWith("Coracle ") && text.contains(summary))
                     .noneMatch(text -> text.contains("listens on"));
+        }
+    }
+
+    @Test
+    void aSnapshotThatACloseAbortsIsNoError() throws Exception {
+        CountDownLatch writing = new CountDownLatch(1);
+        var machine = new InPlaceStateMachine<String, Long>() {
+            private boolean hasApplied;
+
+            @Override
+            public void open(Path state) {}
+
+            @Override
+            public Long apply(String command) {
+                hasApplied = true;
+                return 0L;
+            }
+
+            @Override
+            public PinnedState snapshot() {
+                return !hasApplied
+                        ? out -> out.write(0)
+                        : out -> {
+                            writing.countDown();
+                            try {
+                                while (true) {
+                                    out.write(new byte[0]);
+                                }
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        };
+            }
+
+            @Override
+            public void restore(InputStream in) throws IOException {
+                in.readAllBytes();
+            }
+
+            @Override
+            public void close() {}
+        };
+        try (var raft = Raft.builder(machine, Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(directory)
+                .segmentBytes(64 << 10)
+                .requestTimeout(Cluster.PATIENCE)
+                .start()) {
+            raft.propose("one").join();
+            var unused = raft.snapshot();
+            writing.await();
+        }
+        Await.untilAsserted(() -> assertThat(messages()).anyMatch(text -> text.endsWith("was aborted")));
+        synchronized (heard) {
+            assertThat(heard.list).noneMatch(event -> event.getLevel() == Level.ERROR);
         }
     }
 

@@ -11,6 +11,7 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.work.CapturedSnapshotState;
 import dev.coracle.node.internal.work.SnapshotWriterTask;
+import dev.coracle.node.storage.SnapshotAbortedException;
 import dev.coracle.node.text.LogText;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.EntryId;
@@ -140,6 +141,7 @@ public final class SnapshotWriter extends ApplicationCodeWorker {
         long begin = clock.nanoTime();
         CountedOutput out = null;
         boolean failed = true;
+        boolean aborted = false;
         try (StateMachine.PinnedSnapshot state = pinned.state;
                 SnapshotStore.Sink sink = store.create(group, pinned.metadata)) {
             out = new CountedOutput(sink.data());
@@ -159,11 +161,18 @@ public final class SnapshotWriter extends ApplicationCodeWorker {
             failed = false;
             return new SnapshotWriterTask.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
         } catch (IOException e) {
-            LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), LogText.loggable(e));
+            aborted = e instanceof SnapshotAbortedException || isAbandoned();
+            if (aborted) {
+                LOGGER.info("the snapshot at {} was aborted", pinned.metadata.index());
+            } else {
+                LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), LogText.loggable(e));
+            }
             return new SnapshotWriterTask.Written(
                     pinned.metadata, 0, LogText.oneLine(e.getMessage() == null ? e.toString() : e.getMessage()));
         } finally {
-            observer.onSnapshotWritten(clock.nanoTime() - begin, out == null ? 0 : out.bytes, failed);
+            if (!aborted) {
+                observer.onSnapshotWritten(clock.nanoTime() - begin, out == null ? 0 : out.bytes, failed);
+            }
         }
     }
 

@@ -18,6 +18,7 @@ import dev.coracle.internal.state.machine.Membership;
 import dev.coracle.internal.state.machine.RunningCommandTracker;
 import dev.coracle.internal.state.machine.SnapshotCaptureLock;
 import dev.coracle.internal.state.machine.StateMachineSnapshotter;
+import dev.coracle.node.storage.SnapshotAbortedException;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;
@@ -287,8 +288,10 @@ public final class LocalStateDigester {
                 if (isCancelled()) {
                     return false;
                 }
-                if (e.thrown().getCause() instanceof StateMachineSnapshotter.UnavailableException unavailable) {
-                    progress = StateDigestResponse.failed(String.valueOf(unavailable.getMessage()));
+                Throwable cause = e.thrown().getCause();
+                if (cause instanceof StateMachineSnapshotter.UnavailableException
+                        || cause instanceof SnapshotAbortedException) {
+                    progress = StateDigestResponse.failed(String.valueOf(cause.getMessage()));
                 } else {
                     e.log(log.named(action + " a snapshot for a verification failed"));
                     String hint =

@@ -1,7 +1,7 @@
 package dev.coracle.internal.state.checkpoint;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.state.machine.StateMachineSnapshotter;
+import dev.coracle.node.storage.SnapshotAbortedException;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,7 +26,16 @@ final class AbortableStateSnapshot implements StateMachine.PinnedState {
     @Override
     public synchronized void writeTo(OutputStream target) throws IOException {
         requireValid();
-        state.writeTo(new FilterOutputStream(target) {
+        try {
+            state.writeTo(abortable(target));
+        } catch (IOException | RuntimeException e) {
+            requireValid(); // The state machine may have wrapped the abort.
+            throw e;
+        }
+    }
+
+    private OutputStream abortable(OutputStream target) {
+        return new FilterOutputStream(target) {
             @Override
             public void write(int value) throws IOException {
                 requireValid();
@@ -38,13 +47,12 @@ final class AbortableStateSnapshot implements StateMachine.PinnedState {
                 requireValid();
                 out.write(bytes, offset, length);
             }
-        });
+        };
     }
 
     private void requireValid() throws IOException {
         if (revoked) {
-            throw new StateMachineSnapshotter.UnavailableException(
-                    "the state machine was closed for a shutdown or to install the leader's snapshot");
+            throw new SnapshotAbortedException();
         }
     }
 
