@@ -31,6 +31,8 @@ public final class BreakableLine implements AutoCloseable {
     /** Connections from before the last {@link #forget} pass on nothing. */
     private final AtomicInteger generation = new AtomicInteger();
 
+    private volatile int forgotten = -1;
+
     /** @param limit how many bytes pass towards the node before the line is broken for the first time */
     public BreakableLine(String target, long limit) throws IOException {
 
@@ -51,6 +53,11 @@ public final class BreakableLine implements AutoCloseable {
     /** Silently drops all further bytes of the open connections, as a firewall that has forgotten them does. */
     public void forget() {
         generation.incrementAndGet();
+    }
+
+    /** Like {@link #forget}, but only for the newest connection. */
+    public synchronized void forgetNewest() {
+        forgotten = open.size();
     }
 
     /** Breaks all connections; those that follow pass on everything. */
@@ -91,21 +98,24 @@ public final class BreakableLine implements AutoCloseable {
         while (true) {
             Socket near = listening.accept();
             Socket far = new Socket(InetAddress.getByName(target.host()), target.port());
+            int position;
             synchronized (this) {
                 open.add(near);
                 open.add(far);
+                position = open.size();
             }
-            begin(() -> forward(near.getInputStream(), far.getOutputStream(), true));
-            begin(() -> forward(far.getInputStream(), near.getOutputStream(), false));
+            begin(() -> forward(near.getInputStream(), far.getOutputStream(), true, position));
+            begin(() -> forward(far.getInputStream(), near.getOutputStream(), false, position));
         }
     }
 
-    private void forward(InputStream from, OutputStream to, boolean limited) throws IOException, InterruptedException {
+    private void forward(InputStream from, OutputStream to, boolean limited, int position)
+            throws IOException, InterruptedException {
         byte[] block = new byte[4096];
         boolean begins = limited;
         int own = generation.get();
         for (int count = from.read(block); count >= 0; count = from.read(block)) {
-            if (own != generation.get()) {
+            if (own != generation.get() || position == forgotten) {
                 continue;
             }
             String text = new String(block, 0, count, StandardCharsets.ISO_8859_1);

@@ -2,6 +2,8 @@ package dev.coracle.transport.tcp;
 
 import static dev.coracle.transport.tcp.CallTest.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
@@ -449,6 +451,26 @@ class FramedCallsTest {
 
         assertThat(call(client, line.address(), ECHO, large, LONG).get()).isEqualTo(large);
         assertThat(line.unframed).hasValue(0);
+    }
+
+    @Test
+    void aLargeRequestFailsBeforeItsDeadlineIfOnlyItsConnectionIsSilent() throws Exception {
+        assumeTrue(security == Security.TLS, "takes two seconds, so it runs once");
+        BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
+        opened.add(line);
+        TcpClient client = client(line.address());
+        byte[] large = new byte[CallPart.FRAME_BYTES];
+        call(client, line.address(), ECHO, large, LONG).get();
+
+        line.forgetNewest();
+        CompletableFuture<byte[]> lost = call(client, line.address(), ECHO, large, Duration.ofHours(1));
+        Await.until("the request ends", () -> {
+            connect(client, line.address());
+            return lost.isDone();
+        });
+
+        assertThatThrownBy(lost::join).hasMessageContaining("gone silent");
+        assertThat(call(client, line.address(), ECHO, large, LONG).get()).isEqualTo(large);
     }
 
     /** Whoever damages its requests gets an end, and everybody else goes on. */

@@ -175,8 +175,21 @@ public final class IncomingCallStream implements ServerFrameStream.Listener {
             throw new CodecException("CallParts.part", 0, "the first frame must state the caller's frame limit");
         }
         callerFrameLimit = parts.get(0).number();
-        call.send(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        boolean keepalives = parts.get(0).refused();
+        call.send(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes, keepalives))));
         call.request();
+        if (keepalives) {
+            sendKeepalive();
+        }
+    }
+
+    private void sendKeepalive() {
+        if (call.isReady()) {
+            call.send(LazilySerializedPayload.EMPTY);
+        }
+        if (!silenceChecks.isCancelled()) {
+            threads.timer.later(this::sendKeepalive, OutgoingCallStream.KEEPALIVE_MILLIS);
+        }
     }
 
     private void dispatch(@Nullable Executor pool, int requests, Runnable handleAll) {

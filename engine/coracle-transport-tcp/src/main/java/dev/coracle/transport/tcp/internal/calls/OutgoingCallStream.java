@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,9 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
     private static final long GREETING_MILLIS = 10_000;
 
+    static final long KEEPALIVE_MILLIS = 500;
+    private static final int MAX_MISSED_KEEPALIVES = 4;
+
     // The backoff is short, because requests wait for it, and a failover waits for them.
     private static final long FIRST_BACKOFF_MILLIS = 5;
     private static final long MAX_BACKOFF_MILLIS = 80;
@@ -66,6 +70,12 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     /** The time before which the next stream must not connect. */
     private volatile long retryNanos = NetworkThreads.nanoTime();
 
+    /** If this stream is for large requests, supplies the one for small requests to the same address. */
+    private final @Nullable Supplier<@Nullable OutgoingCallStream> sibling;
+
+    /** Whether a frame has arrived since the last check for keepalives. */
+    private volatile boolean heard;
+
     private volatile boolean greeted;
 
     /** Whether the stream accepts no new requests. Pending requests may still get their responses. */
@@ -82,7 +92,9 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
             String address,
             int maxFrameBytes,
             Owner owner,
-            @Nullable OutgoingCallStream predecessor) {
+            @Nullable OutgoingCallStream predecessor,
+            @Nullable Supplier<@Nullable OutgoingCallStream> sibling) {
+        this.sibling = sibling;
         this.threads = threads;
         this.dialer = dialer;
         this.address = address;
@@ -105,7 +117,8 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     private void connect() {
         call.onPartialFrame(calls::onPartialFrame);
         call.request();
-        call.send(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        call.send(
+                LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes, sibling != null))));
         call.start(this);
         threads.timer.later(
                 () -> {
@@ -206,6 +219,10 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     @Override
     public void onMessage(byte[] frame) {
         call.request();
+        heard = true;
+        if (greeted && frame.length == 0) {
+            return;
+        }
         List<CallPart> replies;
         try {
             replies = CallPart.CODEC.decode(frame);
@@ -234,6 +251,31 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
         greeted = true;
         owner.onOpened(address, call.remoteAddress());
         calls.flush();
+        if (sibling != null && parts.get(0).refused()) {
+            checkKeepalives(sibling, 0);
+        }
+    }
+
+    /**
+     * Closes this connection if it alone is silent, so that its requests can be retried. A keepalive does not count as
+     * missed if the other connection is silent too, or may be filling a slow link.
+     */
+    private void checkKeepalives(Supplier<@Nullable OutgoingCallStream> sibling, int missedBefore) {
+        long withinNanos = TimeUnit.MILLISECONDS.toNanos(KEEPALIVE_MILLIS);
+        OutgoingCallStream other = sibling.get();
+        boolean otherWorks = other != null && other.takeHeard() && !other.isReceiving(withinNanos);
+        int missed = takeHeard() || isReceiving(withinNanos) ? 0 : missedBefore + (otherWorks ? 1 : 0);
+        if (missed == MAX_MISSED_KEEPALIVES) {
+            end("the connection for large requests has gone silent");
+        } else if (!ended.get()) {
+            threads.timer.later(() -> checkKeepalives(sibling, missed), KEEPALIVE_MILLIS);
+        }
+    }
+
+    private boolean takeHeard() {
+        boolean result = heard;
+        heard = false;
+        return result;
     }
 
     @Override

@@ -118,7 +118,7 @@ public final class RpcClient implements OutgoingCallStream.Owner {
             if (response != null) {
                 return response;
             }
-            stream = open(streams, address);
+            stream = open(streams, address, small);
             if (stream == null) {
                 release.run();
                 return CompletableFuture.failedFuture(
@@ -128,7 +128,8 @@ public final class RpcClient implements OutgoingCallStream.Owner {
     }
 
     /** Returns the stream to an address, and replaces it first if it is retired. Returns null after closing. */
-    private synchronized @Nullable OutgoingCallStream open(Map<String, OutgoingCallStream> streams, String address) {
+    private synchronized @Nullable OutgoingCallStream open(
+            Map<String, OutgoingCallStream> streams, String address, boolean small) {
         OutgoingCallStream stream = streams.get(address);
         if (closed || (stream != null && !stream.isRetired())) {
             return closed ? null : stream;
@@ -139,7 +140,14 @@ public final class RpcClient implements OutgoingCallStream.Owner {
             any.next().retire();
             any.remove();
         }
-        stream = new OutgoingCallStream(threads, dialer, address, maxRequestBytes + Batch.OVERHEAD_BYTES, this, stream);
+        stream = new OutgoingCallStream(
+                threads,
+                dialer,
+                address,
+                maxRequestBytes + Batch.OVERHEAD_BYTES,
+                this,
+                stream,
+                small ? null : () -> smallStreams.get(address));
         streams.put(address, stream);
         return stream;
     }

@@ -74,7 +74,12 @@ public record CallPart(
      * responds instead of waiting for the end of a request line.
      */
     public static CallPart greeting(int maxFrameBytes) {
-        return new CallPart(maxFrameBytes, BUNDLE, false, "\r\n\r\n", NO_BYTES, List.of(), NO_RELEASE);
+        return greeting(maxFrameBytes, false);
+    }
+
+    /** Creates a greeting that, in the field {@code refused}, may request or promise keepalives, which are empty frames. */
+    public static CallPart greeting(int maxFrameBytes, boolean keepalives) {
+        return new CallPart(maxFrameBytes, BUNDLE, keepalives, "\r\n\r\n", NO_BYTES, List.of(), NO_RELEASE);
     }
 
     public static CallPart waiting(long number) {
