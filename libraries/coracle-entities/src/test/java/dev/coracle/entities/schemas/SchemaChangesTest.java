@@ -569,6 +569,37 @@ class SchemaChangesTest {
                 .isEqualTo(RaftException.Certainty.RETRY);
     }
 
+    interface Repeats {
+        record Money(long cents) {}
+
+        record Account(Money balance, Money limit) {}
+
+        sealed interface Request {}
+
+        record Clear() implements Request, Command<Account, Void> {
+            @Override
+            public Void run(Entity<Account> account) {
+                return null;
+            }
+        }
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    @Test
+    void aSchemaFileRecordsOnlyTheSchemasThatHaveChanged(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("accounts.txt");
+        TestEntities.checkSchema(Repeats.TYPE, file);
+        String first = Files.readString(file);
+        for (String edited : List.of(first + "\n", "# Ours.\n" + first, first.replace("commit it", "keep it"))) {
+            Files.writeString(file, edited);
+            TestEntities.checkSchema(Repeats.TYPE, file);
+            assertThat(file).hasContent(first);
+        }
+        TestEntities.checkSchema(Repeats.TYPE.tables(One.NOTES), file);
+        assertThat(Files.readString(file)).doesNotContain("\n#earlier");
+    }
+
     @Test
     void aSchemaFileFailsTheBuildForAnUndeclaredChange(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("schemas/accounts.txt");

@@ -46,11 +46,9 @@ public final class SchemaTextFile {
         String stored = "";
         if (Files.exists(file)) {
             stored = Utf8Text.decode(file, Files.readAllBytes(file));
-            // If the file describes this version, use the version's own schemas instead of the plain text.
-            String former = print(version).replace(HEADER, FORMER_HEADER);
-            String current = print(version) + SchemaFileHistory.print(recorded.withOwnVersion(true));
-            if (!List.of(former.lines().toList(), current.lines().toList())
-                    .contains(stored.lines().toList())) {
+            // If a file in the former format describes this version, assume that its declarations are deployed.
+            boolean isFormer = stored.contains(FORMER_HEADER.strip());
+            if (!isFormer || !fieldLines(stored).equals(fieldLines(print(version)))) {
                 recorded = parse(version, stored, file);
             }
             try {
@@ -60,9 +58,7 @@ public final class SchemaTextFile {
             }
             SchemaChangeCheck check = new SchemaChangeCheck(recorded);
             List<String> problems = new ArrayList<>(check.newFunctionsWithoutRevisions());
-            if (!problems.isEmpty()
-                    && stored.startsWith(FORMER_HEADER.strip())
-                    && !stored.contains("\n" + SchemaFileHistory.CURRENT)) {
+            if (!problems.isEmpty() && isFormer && !stored.contains("\n" + SchemaFileHistory.CURRENT)) {
                 problems.add(
                         0,
                         "The file is from a release that recorded no functions. If the following are already deployed,"
@@ -88,11 +84,23 @@ public final class SchemaTextFile {
         return List.of();
     }
 
+    private static List<String> fieldLines(String text) {
+        return text.lines()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+    }
+
     private static String print(SchemaVersion version) {
         StringBuilder text = new StringBuilder(HEADER);
         version.roles(name -> name).stream()
                 .filter(SchemaVersion.Role::isStored)
-                .forEach(role -> print(role.name(), role.schema().type, new ArrayList<>(), text));
+                .forEach(role -> text.append(print(role.name(), role.schema().type)));
+        return text.toString();
+    }
+
+    private static String print(String role, SchemaTypeNode type) {
+        StringBuilder text = new StringBuilder();
+        print(role, type, new ArrayList<>(), text);
         return text.toString();
     }
 
@@ -132,6 +140,12 @@ public final class SchemaTextFile {
                 schema = ValueSchema.decode(ValueSchema.of(role.type()).bytes);
             } catch (IllegalArgumentException e) {
                 throw corrupt(file, "the " + role.name() + " is invalid (" + e.getMessage() + ")");
+            }
+            // The text does not determine a schema's ID, since it repeats shared types. An unchanged role keeps its ID.
+            for (SchemaVersion.Role own : version.roles(name -> name)) {
+                if (print(own.name(), own.schema().type).equals(print(role.name(), role.type()))) {
+                    schema = own.schema().withoutDeclarations();
+                }
             }
             schemas.put(schema.id, schema);
             entries.add(new SchemaHistory.Entry(role.name(), schema.id, false, true));
