@@ -188,7 +188,7 @@ final class RaftPropertyValidator {
             ConfigurableRaftGroup group, UnknownVariableFinder.Variable variable, List<Critical> settings) {
         String text = variable + ": is not a setting of Coracle";
         // Keep only the letters, which drops the separators and the index of a list or a map.
-        String letters = variable.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
+        String letters = variable.key().toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
         String prefix = group.prefix().replace(".", "");
         if (letters.startsWith(prefix) && !letters.equals(prefix) && !variable.isEmpty()) {
             for (Critical critical : settings) {

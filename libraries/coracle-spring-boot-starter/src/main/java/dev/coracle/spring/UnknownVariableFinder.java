@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds the environment variables and system properties that have Coracle's prefix, but that Spring binds to no setting.
@@ -25,9 +27,10 @@ final class UnknownVariableFinder {
     /**
      * An environment variable or a system property.
      *
+     * @param key the name without the application's environment prefix
      * @param source the name of Spring's property source
      */
-    record Variable(String name, String source, boolean isEmpty) {
+    record Variable(String name, String key, String source, boolean isEmpty) {
         @Override
         public String toString() {
             boolean isProperty = source.equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
@@ -73,15 +76,30 @@ final class UnknownVariableFinder {
     }
 
     private static Stream<Variable> unknownIn(MapPropertySource source) {
+        Pattern prefix = environmentPrefix(source);
         return Stream.of(source.getPropertyNames())
-                .filter(PREFIXED.asMatchPredicate()
-                        .and(FOREIGN.asMatchPredicate().negate()))
-                .filter(name -> !isBound(name, source))
+                .filter(prefix.asPredicate())
                 .sorted()
                 .map(name -> new Variable(
                         name,
+                        prefix.matcher(name).replaceFirst(""),
                         source.getName(),
-                        Objects.toString(source.getProperty(name), "").isBlank()));
+                        Objects.toString(source.getProperty(name), "").isBlank()))
+                .filter(variable -> PREFIXED.matcher(variable.key).matches()
+                        && !FOREIGN.matcher(variable.key).matches()
+                        && !isBound(variable.key, source));
+    }
+
+    /** Matches what {@code setEnvironmentPrefix} prepends. The interface with the getter depends on Spring's version. */
+    private static Pattern environmentPrefix(MapPropertySource source) {
+        Method getter = ReflectionUtils.findMethod(source.getClass(), "getPrefix");
+        if (getter != null
+                && getter.trySetAccessible()
+                && ReflectionUtils.invokeMethod(getter, source) instanceof String prefix
+                && !prefix.isBlank()) {
+            return Pattern.compile("(?i)^" + prefix.replaceAll("[\\W_]", "[._-]?") + "[._-]");
+        }
+        return Pattern.compile("^");
     }
 
     /** Looks up all settings in a source with only this variable, so that Spring's rules for relaxed names apply. */

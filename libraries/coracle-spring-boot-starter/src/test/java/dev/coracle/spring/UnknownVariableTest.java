@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
@@ -145,6 +147,26 @@ class UnknownVariableTest {
         assertThat(UnknownVariableFinder.find(environmentOf(variables.split(" "))))
                 .hasSize(1);
         check(ConfigurableRaftGroup.APPLICATION, variables.split(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"shop, SHOP", "my-shop, MY_SHOP"})
+    void theApplicationsEnvironmentPrefixApplies(String prefix, String spelled) {
+        StandardEnvironment environment =
+                environmentOf(spelled + "_CORACLE_FOUNDER", spelled + "_CORACLE_CLUSTER_NAME=shop", "CORACLE_JION");
+        SpringApplication application = new SpringApplication(Object.class);
+        application.setWebApplicationType(WebApplicationType.NONE);
+        application.setEnvironmentPrefix(prefix);
+        application.setEnvironment(environment);
+        application.run().close();
+        RaftProperties properties = Binder.get(environment).bindOrCreate(RaftProperties.PREFIX, RaftProperties.class);
+
+        assertThat(properties.clusterName()).isEqualTo("shop");
+        assertThat(UnknownVariableFinder.find(environment)).hasSize(1);
+        assertThatThrownBy(() ->
+                        RaftPropertyValidator.run(ConfigurableRaftGroup.APPLICATION, properties, environment, false))
+                .hasMessageStartingWith(spelled + "_CORACLE_FOUNDER (")
+                .hasMessageEndingWith("see coracle.founders");
     }
 
     @Test
