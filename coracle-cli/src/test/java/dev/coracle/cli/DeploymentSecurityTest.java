@@ -72,6 +72,13 @@ class DeploymentSecurityTest {
                 .allMatch(directory -> writable.stream().anyMatch(Path.of(directory)::startsWith));
     }
 
+    @ParameterizedTest
+    @MethodSource("units")
+    void aUnitWaitsForTheBackupDirectoryWithoutRequiringIt(Path unit) throws IOException {
+        String mount = matches("(?m)^ReadWritePaths=-/(\\S+)$", unit).get(0).replace('/', '-') + ".mount";
+        assertThat(matches("(?m)^(\\w+)=.*" + mount, unit)).containsExactly("Wants", "After");
+    }
+
     private static List<String> matches(String pattern, Path file) throws IOException {
         return Pattern.compile(pattern)
                 .matcher(Files.readString(file))
