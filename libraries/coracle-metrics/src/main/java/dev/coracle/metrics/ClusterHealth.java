@@ -4,11 +4,13 @@ import static dev.coracle.metrics.LoadAndEventHistory.name;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.node.text.PhraseMatcher;
 import dev.coracle.node.text.Reason;
 import dev.coracle.node.text.Warnings;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Assesses the health of a cluster and of each member, from the reports that one member has collected. */
@@ -37,8 +39,15 @@ final class ClusterHealth {
         this.reports = reports;
         // Ignore warnings about replicas that are waiting to be promoted to voter, because every replica move goes
         // through that state. GroupHealth decides whether such a replica is a real problem.
-        this.problems = Warnings.from(MemberReport.problems(reports))
-                .filter(problem -> problem.reason() != Reason.REPLICA_AWAITS_VOTE);
+        List<MemberReport> starting =
+                reports.stream().filter(ClusterHealth::isStarting).toList();
+        this.problems = Warnings.join(Stream.of(
+                starting.stream()
+                        .map(report -> name(report.member()) + " is starting")
+                        .toList(),
+                Warnings.from(MemberReport.problems(reports))
+                        .filter(problem -> problem.reason() != Reason.REPLICA_AWAITS_VOTE
+                                && starting.stream().noneMatch(report -> isAbout(report, problem.text())))));
         this.leader = findLeader(reports);
     }
 
@@ -70,16 +79,14 @@ final class ClusterHealth {
                     "Majority unreachable",
                     "This member reaches " + running + " of " + voters + " voters. Either the others are down and"
                             + " nothing can be written, or it is cut off from them.",
-                    reports.stream()
-                            .flatMap(report -> problemsOf(report).stream())
-                            .toList());
+                    problemsOfMembers());
         }
         if (leader == null) {
             return critical("No leader", "Writes wait for an election.");
         }
         if (condition(leader).severity() == StatusSeverity.CRITICAL) {
             return critical(
-                    leader.isRunning() ? "The leader is failing" : "The leader is unreachable",
+                    leader.isRunning() ? "The leader is failing" : "This member cannot reach the leader",
                     "Writes may fail until " + name(leader.member())
                             + " recovers or another member becomes the leader.");
         }
@@ -138,13 +145,13 @@ final class ClusterHealth {
     }
 
     Condition condition(MemberReport report) {
-        if (isSilent(report)) {
+        if (isSilent(report) && !isStarting(report)) {
             return new Condition(
                     StatusSeverity.CRITICAL,
                     !report.isRunning() ? "No answer" : ofHosts ? "Partly cut off" : "Cut off from the leader",
                     false);
         }
-        if (!report.isAnswered()) {
+        if (!report.isAnswered() && !isStarting(report)) {
             return new Condition(StatusSeverity.WARNING, "Running, but reports no status", true);
         }
         Warnings warnings = Warnings.from(report.warnings());
@@ -154,8 +161,12 @@ final class ClusterHealth {
         if (warnings.has(Reason.DISK_FULL)) {
             return new Condition(StatusSeverity.CRITICAL, "Disk full", false);
         }
+        if (isStarting(report)) {
+            return new Condition(StatusSeverity.WARNING, "Starting", false);
+        }
         if (leader == null || report.leader() != leader.member().id()) {
-            return new Condition(StatusSeverity.WARNING, ofHosts ? "Cannot change groups" : "Has no leader", false);
+            String ofHost = reachesMajority() ? "Cannot change groups" : "Running, without a majority of the hosts";
+            return new Condition(StatusSeverity.WARNING, ofHosts ? ofHost : "Has no leader", false);
         }
         if (!report.unreadyReason().isEmpty()) {
             return new Condition(StatusSeverity.WARNING, "Not ready: " + report.unreadyReason(), false);
@@ -179,19 +190,41 @@ final class ClusterHealth {
 
     /**
      * Returns whether a member is unresponsive: either it did not respond to the status request, or the leader reports
-     * that it does not hear from the member.
+     * that it does not hear from the member, although the member has had time to connect.
      */
     boolean isSilent(MemberReport report) {
         return !report.isRunning()
                 || (leader != null
+                        && !isStarting(report)
+                        && (report.leader() == 0 || report.leaderFor().toSeconds() > 0)
                         && leader.vitals()
                                 .silentPeers()
                                 .contains(report.member().id()));
     }
 
-    Warnings problemsOf(MemberReport report) {
+    /** Returns the problems of the individual members, beginning with those that do not answer. */
+    Warnings problemsOfMembers() {
+        return Warnings.join(reports.stream()
+                .sorted(Comparator.comparing(MemberReport::isRunning))
+                .map(this::problemsOf));
+    }
+
+    private Warnings problemsOf(MemberReport report) {
+        return problems.filter(problem -> isAbout(report, problem.text()));
+    }
+
+    private static boolean isAbout(MemberReport report, String problem) {
         String name = name(report.member());
-        return problems.filter(problem ->
-                problem.text().startsWith(name + " ") || problem.text().startsWith(name + ":"));
+        return problem.startsWith(name + " ") || problem.startsWith(name + ":");
+    }
+
+    static boolean isStarting(MemberReport report) {
+        return PhraseMatcher.isStarting(report.isAnswered() ? report.unreadyReason() : report.silence());
+    }
+
+    /** Replaces "member" with "host" where it is the subject of a warning. The rest may be the application's text. */
+    static String namingHost(String warning) {
+        return warning.replaceFirst("^member (?=\\d)", "host ")
+                .replaceFirst("^(host \\d+: (its replica of \\S+ warns: )?)member (?=\\d)", "$1host ");
     }
 }

@@ -54,7 +54,7 @@ final class ClusterStatusJson {
                 .with("placement", GroupStatusJson.placement(hosts == null ? null : hosts.placement))
                 .with("entriesPerSecond", load.entries())
                 .with("commitMicros", load.commitMicros())
-                .with("events", array(history.events(), ClusterStatusJson::event));
+                .with("events", array(history.events(), event -> event(event, hosts != null)));
     }
 
     private static JsonFields verdict(ClusterHealth.Verdict verdict) {
@@ -94,11 +94,11 @@ final class ClusterStatusJson {
                 .with("totalBytes", transfer.totalBytes());
     }
 
-    private static JsonFields event(LoadAndEventHistory.Event event) {
+    private static JsonFields event(LoadAndEventHistory.Event event, boolean ofHosts) {
         return new JsonFields()
                 .with("time", event.time().toString())
                 .with("severity", word(event.severity()))
-                .with("text", event.text());
+                .with("text", ofHosts ? event.text().replaceAll("\\bmember (?=\\d)", "host ") : event.text());
     }
 
     static <T> List<Object> array(List<T> items, Function<T, Object> format) {

@@ -7,6 +7,7 @@ import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +43,7 @@ final class GroupHealth {
     private final Map<Long, GroupStatus> answers;
     private final List<Long> voters;
     private final int wanted;
+    private final boolean isPlaced;
 
     /**
      * Assesses the health of one group.
@@ -59,6 +61,7 @@ final class GroupHealth {
         this.name = name;
         this.answers = answers;
         this.move = move;
+        isPlaced = placed != null;
         wanted = placed == null ? 0 : placed.replicas();
         best = answers.entrySet().stream()
                 .max(Comparator.comparing((Map.Entry<Long, GroupStatus> answer) ->
@@ -107,7 +110,7 @@ final class GroupHealth {
      * have registered its type.
      */
     boolean exists() {
-        return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
+        return isPlaced || answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
     }
 
     /** Returns how many more host failures the group can tolerate. */
@@ -149,7 +152,7 @@ final class GroupHealth {
             return "No majority";
         }
         if (replicas.get(leader()) != Replica.LEADER) {
-            return "No leader";
+            return replicas.get(leader()) == Replica.SILENT ? "Its leader does not answer" : "No leader";
         }
         return stalls(Objects.requireNonNull(answers.get(leader()))) ? "Its leader is failing" : null;
     }
@@ -187,11 +190,11 @@ final class GroupHealth {
     }
 
     /**
-     * Returns the problems and warnings of the group's replicas. While a replica is being moved, the warnings of its
+     * Returns the distinct problems and warnings of the group's replicas. While a replica is being moved, the warnings of its
      * old and new hosts are expected, and are therefore omitted.
      */
     List<String> notes() {
-        List<String> notes = new ArrayList<>();
+        Map<String, List<String>> hostsByText = new LinkedHashMap<>();
         answers.forEach((host, status) -> {
             String text = status.problem()
                     .orElse(
@@ -207,9 +210,16 @@ final class GroupHealth {
                     && status.problem().isEmpty()
                     && Warnings.from(status.warnings()).has(Reason.AWAITS_VOTE);
             if (!text.isEmpty() && !inTransit && !arrives) {
-                notes.add("host " + host + ": " + text);
+                // A host that is still loading the list of groups may take an existing group for a new one.
+                boolean starts = status.state() == GroupStatus.State.STARTING && status.clusterId() == 0 && exists();
+                hostsByText
+                        .computeIfAbsent(starts ? "starting" : ClusterHealth.namingHost(text), key -> new ArrayList<>())
+                        .add(host.toString());
             }
         });
-        return notes;
+        return hostsByText.entrySet().stream()
+                .map(note -> (note.getValue().size() == 1 ? "host " : "hosts ") + String.join(", ", note.getValue())
+                        + ": " + note.getKey())
+                .toList();
     }
 }

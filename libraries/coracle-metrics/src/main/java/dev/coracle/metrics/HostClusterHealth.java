@@ -66,10 +66,15 @@ final class HostClusterHealth {
         String detail = "Serving groups: " + count(group -> condition(group).works()) + " of " + groups.size()
                 + ". Answering hosts: "
                 + reports.stream().filter(MemberReport::isRunning).count() + " of " + reports.size() + ".";
+        boolean seesAll = reports.stream().allMatch(MemberReport::isRunning);
+        String view = "as seen by host " + own.id();
+        if (!seesAll) {
+            detail += " This is the cluster " + view + ". If only a link is broken, other hosts' pages differ.";
+        }
         if (down > 0) {
             return new ClusterHealth.Verdict(
                     StatusSeverity.CRITICAL,
-                    down == 1 ? "A group is unavailable" : down + " groups are unavailable",
+                    (down == 1 ? "A group is" : down + " groups are") + " unavailable" + (seesAll ? "" : ", " + view),
                     detail,
                     problems);
         }
@@ -96,19 +101,21 @@ final class HostClusterHealth {
     }
 
     private List<String> problems(List<MemberReport> reports, ClusterHealth hosts) {
-        List<String> problems = new ArrayList<>();
+        List<String> problems = new ArrayList<>(hosts.problemsOfMembers()
+                .filter(problem -> problem.reason() != Reason.DISPUTED_LEADER
+                        && (hosts.reachesMajority() || problem.reason() != Reason.GROUPS_SERVE_ALONE))
+                .reword(ClusterHealth::namingHost));
+        int afterSilent =
+                (int) reports.stream().filter(report -> !report.isRunning()).count();
         long atRisk = count(GroupHealth::isAtRisk);
         if (atRisk > 0) {
-            problems.add("groups that one more failure would stop: " + atRisk);
+            problems.add(afterSilent, "groups that one more failure would stop: " + atRisk);
         }
         if (!hosts.reachesMajority()) {
-            problems.add("this host cannot reach a majority of the hosts. Unless it is cut off itself, no group can"
-                    + " be created, deleted or moved, and no host can join");
-        }
-        for (MemberReport report : reports) {
-            problems.addAll(hosts.problemsOf(report)
-                    .filter(problem -> problem.reason() != Reason.DISPUTED_LEADER
-                            && (hosts.reachesMajority() || problem.reason() != Reason.GROUPS_SERVE_ALONE)));
+            problems.add(
+                    afterSilent,
+                    "this host cannot reach a majority of the hosts. Unless it is cut off itself, no group can"
+                            + " be created, deleted or moved, and no host can join");
         }
         if (placement != null) {
             for (String warning : placement.details().warnings()) {

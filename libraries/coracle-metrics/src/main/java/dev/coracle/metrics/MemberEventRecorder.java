@@ -22,6 +22,7 @@ final class MemberEventRecorder {
 
     private final LoadAndEventHistory history;
     private final Set<Long> silent = new HashSet<>();
+    private final Set<Long> starting = new HashSet<>();
     private final Set<Long> connected = new HashSet<>();
     private Map<Long, String> descriptions = Map.of();
     private long changes;
@@ -88,7 +89,16 @@ final class MemberEventRecorder {
     synchronized void reported(List<MemberReport> reports, long changesBefore) {
         if (changes == changesBefore) {
             ClusterHealth health = new ClusterHealth(reports);
-            reports.forEach(report -> observed(report.member().id(), health.isSilent(report)));
+            for (MemberReport report : reports) {
+                // A starting member may respond only intermittently, which is no new outage.
+                long id = report.member().id();
+                if (ClusterHealth.isStarting(report)) {
+                    starting.add(id);
+                } else if (report.isRunning() || !starting.contains(id)) {
+                    starting.remove(id);
+                    observed(id, health.isSilent(report));
+                }
+            }
         }
     }
 

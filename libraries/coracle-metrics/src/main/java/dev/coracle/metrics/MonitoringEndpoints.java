@@ -138,7 +138,10 @@ public final class MonitoringEndpoints {
         }
         long lag = MemberStatusCache.lag(now);
         if (lag > maxLag) {
-            return text(503, "the member is " + lag + " entries behind, and must be within " + maxLag + " to be ready");
+            return text(
+                    503,
+                    "the member is " + lag + (lag == 1 ? " entry" : " entries") + " behind, and must be within "
+                            + maxLag + " to be ready");
         }
         return now.isReady()
                 ? text(200, "the member is ready")

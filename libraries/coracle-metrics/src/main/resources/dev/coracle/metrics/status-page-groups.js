@@ -41,7 +41,7 @@ function hostFacts(host) {
 }
 
 function showGroups() {
-  const card = find('#groups'), search = find('#group-name').value.trim();
+  const card = find('#groups'), search = find('#group-name').value.trim().toLowerCase();
   card.hidden = !data.grid;
   if (!data.grid) return;
 
@@ -54,7 +54,7 @@ function showGroups() {
 
   const rank = group => group.severity === 'critical' ? 0 : group.move ? 1 : group.severity === 'warning' ? 2 : 3;
   const groups = data.grid.groups
-    .filter(group => group.name.includes(search))
+    .filter(group => group.name.toLowerCase().includes(search))
     .sort((a, b) => rank(a) - rank(b) || naturally(a.name, b.name))
     .slice(0, MAX_ROWS);
   const hosts = hostsByZone().map((host, i, all) => ({...host, beginsZone: host.zone !== all[i - 1]?.zone}));
@@ -109,7 +109,7 @@ function showGroup(row, group) {
   find('progress', row).hidden = !progress;
   if (progress) find('progress', row).value = group.bytes > 0 ? progress.bytes / group.bytes : 0;
   setText(find('.progress', row), progress ? `${bytes(progress.bytes)}, for ${duration(progress.seconds)}` : '');
-  setValue(find('.notes', row), visible([progress?.lastFailure, ...group.notes].filter(Boolean).join('. ')));
+  setValue(find('.notes', row), visible([progress?.lastFailure, ...group.notes].filter(Boolean).join('. ')), setProse);
   setValue(find('.size', row), group.bytes < 0 ? '–' : bytes(group.bytes));
   setValue(find('.timers', row), group.timers < 0 ? '–' : number(group.timers));
   setValue(find('.keys', row), group.keys < 0 ? '–' : number(group.keys));

@@ -106,17 +106,18 @@ async function free(lock, holder) {
   const output = find('#freed output'), revoke = find('#freed button');
   revoke.hidden = true;
   find('#freed').scrollIntoView({block: 'nearest'});
-  const done = await post(`locks/free/${base64url(lock.name)}~${holder.token}`, title, output);
+  const done = await post(`locks/free/${base64url(lock.name)}~${holder.token}`, title, output) === 200;
   listingDue = 0;
   if (!done || !holder.warning) return;
 
   output.dataset.severity = 'warning';
-  setText(output, `${output.textContent}. ${holder.warning}`);
+  setProse(output, `${output.textContent}. ${holder.warning}`);
   revoke.hidden = !holder.revocable;
   setText(revoke, `Revoke lease ${holder.lease}`);
   revoke.onclick = async () => {
     if (!confirm(`${revoke.textContent}? Its holder loses all its locks and keys on that lease.`)) return;
-    revoke.hidden = await post(`locks/revoke/${holder.lease}`, revoke.textContent, output);
+    revoke.hidden = await post(`locks/revoke/${holder.lease}`, revoke.textContent, output) === 200;
+    if (revoke.hidden) output.focus();
     listingDue = 0;
   };
 }
@@ -131,12 +132,12 @@ async function pollLocks() {
     listingFailure = status === 200 ? null : text;
     if (status === 200) listing = JSON.parse(text);
   }
-  showStore();
+  render();
 }
 
 function turnTo(wanted) {
   [cursors, listing, listingFailure, listingDue] = [wanted, null, null, 0];
-  showStore();
+  render();
 }
 
 find('#prefix').oninput = () => turnTo(['']);

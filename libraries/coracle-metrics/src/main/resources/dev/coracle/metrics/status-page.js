@@ -6,6 +6,7 @@ const SLOW_MILLIS = 2000;
 /** Longer than the 5 s for which the server waits for a frozen peer. */
 const TIMEOUT_MILLIS = 8000;
 const ACTION_TIMEOUT_MILLIS = 60000;
+const UNFOLDED_PROBLEMS = 5;
 
 const QUESTIONS = {
   transfer: id => `Make member ${id} the leader?`,
@@ -14,7 +15,7 @@ const QUESTIONS = {
   snapshot: id => `Take a snapshot of member ${id} now?`,
   balance: () => 'Spread the leaders of the groups evenly over the hosts?',
   drain: id => `Move all replicas off host ${id}? It gets new ones only after "coracle cluster promote ${id}".`,
-  remove: id => `Remove member ${id} from the cluster? It cannot return with its data.`,
+  remove: id => `Remove ${noun()} ${id} from the cluster? It cannot return with its data.`,
 };
 
 // The page may be mounted at any path, with or without a trailing slash.
@@ -28,6 +29,11 @@ let data, dataTime;
 let pendingSince;
 /** Why the last request failed, if it did. */
 let failure;
+/** The ID of the page's own member and whether its removal was confirmed, if that removal may have happened. */
+let removal;
+
+const noun = () => data?.grid ? 'host' : 'member';
+const capitalized = text => text[0].toUpperCase() + text.slice(1);
 
 // ---- formats
 
@@ -63,11 +69,20 @@ function setText(element, text) {
   else if (element.firstChild.data !== text) element.firstChild.data = text;
 }
 
+/** A copy of the selection, because each read of the original between two updates forces a layout. */
+let selected = {};
+document.onselectionchange = () => selected = {node: getSelection().anchorNode, text: getSelection().toString().trim()};
+
 /** Like setText, but leaves a value alone while the user has selected just that value. */
-function setValue(element, text) {
-  const selection = getSelection();
-  const selected = element.contains(selection.anchorNode) && selection.toString().trim();
-  if (!selected || !element.textContent.includes(selected)) setText(element, text);
+function setValue(element, text, set = setText) {
+  if (!(selected.text && element.contains(selected.node) && element.textContent.includes(selected.text))) set(element, text);
+}
+
+/** Like setText, but shows the parts between backticks as code. */
+function setProse(element, text) {
+  const code = textContent => Object.assign(document.createElement('code'), {textContent});
+  if (element.prose !== text) element.replaceChildren(...text.split(/`([^`]+)`/).map((part, i) => i % 2 ? code(part) : part));
+  element.prose = text;
 }
 
 /** Gives a list one row per item, and reuses the rows of known keys. */
@@ -89,9 +104,13 @@ function setRows(list, template, items, keyOf, show) {
 
 /** The verdict that replaces the server's while the data cannot be trusted. */
 function staleVerdict() {
-  const source = data ? `member ${data.self}` : 'this member';
+  const source = data ? `${noun()} ${data.self}` : 'this member';
+  if (removal?.confirmed || (removal && failure)) {
+    const headline = `This ${noun()} ${removal.confirmed ? 'was removed' : 'may have been removed'}`;
+    return {severity: 'warning', headline, detail: `Open the page of another ${noun()}.`};
+  }
   if (failure) {
-    const detail = `${failure}. The cluster may still work: open the page of another member.`;
+    const detail = `${failure}. The cluster may still work: open the page of another ${noun()}.`;
     return {severity: 'critical', headline: `No status from ${source}`, detail};
   }
   // With a member that is known not to answer, every request is slow.
@@ -106,20 +125,35 @@ function staleVerdict() {
   return null;
 }
 
+/** Updates the page. If the focused button disappears, the focus moves to the outcome of its card's actions. */
 function render() {
+  const button = document.activeElement.closest('button'), output = button?.closest('.card').querySelector('output');
+  showData();
+  if (button && (button.hidden || button.disabled || !button.isConnected)) output.focus({preventScroll: true});
+}
+
+function showProblems(list, problems) {
+  setRows(find(list), '#problem', problems, (_, i) => i, (row, text) => setValue(row, text, setProse));
+}
+
+function showData() {
   const stale = staleVerdict();
   const verdict = stale ?? data.verdict;
   find('#verdict').dataset.severity = verdict.severity;
   setText(find('#headline'), verdict.headline);
   setText(find('#detail'), verdict.detail);
-  setRows(find('#problems'), '#problem', verdict.problems ?? [], (_, i) => i, setValue);
+  const problems = verdict.problems ?? [], folded = problems.slice(UNFOLDED_PROBLEMS);
+  showProblems('#problems', problems.slice(0, UNFOLDED_PROBLEMS));
+  showProblems('#folded ul', folded);
+  find('#folded').hidden = !folded.length;
+  setText(find('#folded summary'), `${folded.length} more`);
   document.title = `${verdict.headline} · ${data?.cluster ?? 'Coracle'}`;
   if (!data) return;
 
-  setRows(find('#advice'), '#problem', data.advice ?? [], (_, i) => i, setValue);
+  showProblems('#advice', data.advice ?? []);
   setText(find('#cluster'), data.cluster);
   setText(find('#backup'), data.backupAgeSeconds == null ? 'No known backup' : `Last backup ${duration(data.backupAgeSeconds)} ago`);
-  setText(find('#age'), `As seen by member ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
+  setText(find('#age'), `As seen by ${noun()} ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
   find('main').hidden = false;
   find('main').classList.toggle('stale', Boolean(stale));
   setRows(find('#members'), '#member', data.grid ? hostsByZone() : data.members, member => member.id, (card, member) => {
@@ -140,12 +174,12 @@ function showMember(card, member, stale) {
   const tenure = role === 'leader' && member.severity === 'ok' ? `, leads for ${duration(member.leaderForSeconds)}` : '';
   card.dataset.role = stale ? '' : role;
   card.dataset.severity = stale ? 'unknown' : member.severity;
-  setText(find('h2', card), `Member ${member.id}`);
+  setText(find('h2', card), `${capitalized(noun())} ${member.id}`);
   setText(find('.role', card), member.zone ? visible(member.zone) : stale ? `was ${role}` : role);
   find('.role', card).classList.toggle('zone', Boolean(member.zone));
-  setText(find('.refusal', card), member.problem && !member.silence ? `Takes no replicas: ${visible(member.problem)}` : '');
+  setProse(find('.refusal', card), member.problem && !member.silence ? `Takes no replicas: ${visible(member.problem)}` : '');
   setText(find('.address', card), member.address);
-  setText(find('.condition', card), stale ? 'Unknown' : member.condition + tenure);
+  setProse(find('.condition', card), stale ? 'Unknown' : member.condition + tenure);
 
   const transfer = data.transfers?.find(each => each.receiver === member.id);
   find('.transfer', card).hidden = !transfer;
@@ -186,7 +220,7 @@ function showButtons(card, member) {
   for (const button of card.querySelectorAll('button')) {
     button.hidden = !offered[button.name] || (Boolean(data.groups) && !['drain', 'remove'].includes(button.name));
     button.disabled = Boolean(failure);
-    button.ariaLabel = `${button.textContent}, member ${member.id}`;
+    button.ariaLabel = `${button.textContent}, ${noun()} ${member.id}`;
     button.onclick = () => act(member.id, button, find('output', card));
   }
 }
@@ -207,7 +241,7 @@ function showChart(chart, values, emptyText) {
   find('polygon', chart).setAttribute('points', `1,100 ${points} ${values.length},100`);
   setText(find('.top', chart), compact(top));
   setText(find('.middle', chart), compact(top / 2));
-  const summary = `Member ${data.self}: latest ${number(values.at(-1))}, peak ${number(peak)}`;
+  const summary = `${capitalized(noun())} ${data.self}: latest ${number(values.at(-1))}, peak ${number(peak)}`;
   setValue(find('.summary', chart), peak ? summary : emptyText);
 }
 
@@ -229,14 +263,16 @@ async function request(path, timeoutMillis, options) {
 }
 
 async function act(id, button, output) {
-  if (confirm(QUESTIONS[button.name](id))) await post(`cluster/${id}/${button.name}`, button.textContent, output);
+  if (!confirm(QUESTIONS[button.name](id))) return;
+  const status = await post(`cluster/${id}/${button.name}`, button.textContent, output);
+  if (button.name === 'remove' && id === data.self && (status < 400 || status >= 500)) removal = {id, confirmed: status === 200};
 }
 
-/** Sends an action, shows its outcome, and resolves to whether it was done. */
+/** Sends an action, shows its outcome, and resolves to the status of the response. */
 async function post(path, title, output) {
   const report = (severity, text) => {
     output.dataset.severity = severity;
-    setText(output, `${moment(new Date())} · ${title}: ${text}`);
+    setProse(output, `${moment(new Date())} · ${title}: ${text}`);
   };
   report('warning', 'working …');
   // OriginGuard accepts Coracle-Request even if a proxy has rewritten Host.
@@ -245,7 +281,7 @@ async function post(path, title, output) {
   if (status === 200) report('ok', 'done');
   else if (status >= 400 && status < 500) report('critical', `refused (${text})`);
   else report('warning', `not confirmed (${text})`);
-  return status === 200;
+  return status;
 }
 
 async function poll() {
@@ -256,6 +292,7 @@ async function poll() {
     const received = JSON.parse(text);
     if (!received.verdict || (received.groups && !received.grid)) throw new Error('It runs an older version now, so this page must be reloaded');
     [data, dataTime, failure] = [received, pendingSince, null];
+    if (received.self !== removal?.id) removal = null;
   } catch (error) {
     failure = error.message;
   }

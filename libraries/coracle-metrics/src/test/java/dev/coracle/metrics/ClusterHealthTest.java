@@ -14,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterHealthTest {
     @ParameterizedTest
@@ -34,7 +35,7 @@ class ClusterHealthTest {
             no-spare ok ok         | WARNING  | Degraded, survives no failure
             ok full dead           | CRITICAL | Too few working voters
             hangs hangs hangs      | CRITICAL | The leader is failing
-            dead ok ok             | CRITICAL | The leader is unreachable
+            dead ok ok             | CRITICAL | This member cannot reach the leader
             leaderless ok ok       | CRITICAL | No leader
             leaderless leaderless  | CRITICAL | No leader
             ok dead dead learner   | CRITICAL | Majority unreachable
@@ -57,6 +58,47 @@ class ClusterHealthTest {
     void aMemberThatIsCutOffDoesNotClaimThatTheOthersHaveNoLeader() {
         assertThat(new ClusterHealth(reports("leaderless dead dead")).verdict().problems())
                 .containsExactly("member 2 does not answer: refused", "member 3 does not answer: refused");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"opening", "starting"})
+    void aRestartedMemberIsStartingAndNotCutOff(String state) {
+        List<MemberReport> reports = reports("misses-3 ok " + state);
+        ClusterHealth health = new ClusterHealth(reports);
+
+        assertThat(health.condition(reports.get(2)).text()).isEqualTo("Starting");
+        assertThat(health.verdict().problems())
+                .filteredOn(problem -> problem.contains("member 3"))
+                .containsExactly("member 3 is starting");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"starting, false", "reconnected, false", "ok, true", "leaderless, true"})
+    void theNetworkIsBlamedOnlyIfTheMemberHasHadTimeToConnect(String state, boolean isBlamed) {
+        List<MemberReport> reports = reports("misses-3 ok " + state);
+
+        assertThat(MemberReport.problems(reports).toString().contains("check the network"))
+                .isEqualTo(isBlamed);
+        assertThat(new ClusterHealth(reports).isSilent(reports.get(2))).isEqualTo(isBlamed);
+    }
+
+    @Test
+    void aRestartIsOneOutage() {
+        LoadAndEventHistory history = new LoadAndEventHistory();
+        MemberEventRecorder events = new MemberEventRecorder(history);
+        events.begin(List.of(Member.voter(3, "c:1")));
+        events.reported(reports("ok ok dead"), events.changes());
+        events.connectionChanged(3, true);
+        for (String state : List.of("opening", "starting", "dead", "starting", "reconnected")) {
+            events.reported(reports("misses-3 ok " + state), events.changes());
+        }
+        events.reported(reports("ok ok ok"), events.changes());
+        assertThat(history.events())
+                .extracting(LoadAndEventHistory.Event::text)
+                .containsExactly("member 3 is back", "member 3 stopped answering");
+
+        events.reported(reports("ok ok dead"), events.changes());
+        assertThat(history.events()).hasSize(3);
     }
 
     @Test
@@ -132,11 +174,15 @@ class ClusterHealthTest {
     private static MemberReport report(long id, String state) {
         Member member =
                 new Member(id, "127.0.0.1:" + id, state.endsWith("learner") ? Member.Role.LEARNER : Member.Role.VOTER);
-        String silence =
-                state.startsWith("dead") ? "refused" : state.equals("old") ? "its version reports no status" : "";
+        String silence = switch (state) {
+            case "dead", "dead-learner" -> "refused";
+            case "old" -> "its version reports no status";
+            case "opening" -> "127.0.0.1:3: the member is still starting";
+            default -> "";
+        };
         long term = state.equals("deposed") ? 1 : 2;
         long leader = switch (state) {
-            case "dead", "dead-learner", "old", "leaderless" -> 0;
+            case "dead", "dead-learner", "old", "leaderless", "opening", "starting" -> 0;
             case "deposed" -> id;
             default -> 1;
         };
@@ -152,6 +198,7 @@ class ClusterHealthTest {
             case "replica-hangs" -> List.of("its replica of \"g\" warns: its state machine hangs; entry 5");
             case "replica-full" -> List.of("its replica of \"g\" warns: its disk is nearly full");
             case "replica-stopped" -> List.of("its replica of \"g\" has stopped; `cluster groups` shows the cause");
+            case "starting" -> List.of("its replica of \"g\" knows no leader");
             case "full" -> List.of("its disk is nearly full");
             default -> List.of();
         };
@@ -160,7 +207,11 @@ class ClusterHealthTest {
             case "no-spare" -> new Vitals(List.of(), 0, Duration.ZERO, -1);
             default -> Vitals.UNKNOWN;
         };
-        String unready = state.equals("unready") ? "it is restoring a snapshot" : "";
+        String unready = switch (state) {
+            case "unready" -> "it is restoring a snapshot";
+            case "starting" -> "it knows no leader (the member is still starting)";
+            default -> "";
+        };
         List<SnapshotTransfer> transfers =
                 state.equals("sends") ? List.of(new SnapshotTransfer(2, 5, 30, 80)) : List.of();
         return new MemberReport(
@@ -169,7 +220,7 @@ class ClusterHealthTest {
                 "",
                 term,
                 leader,
-                Duration.ZERO,
+                Duration.ofSeconds(state.equals("reconnected") ? 0 : 60),
                 5,
                 5,
                 5,

@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
 public final class PhraseMatcher {
     private PhraseMatcher() {}
 
+    /** Returns whether a member's reason for not being ready, or for sending no report, is that it has just started. */
+    public static boolean isStarting(String reason) {
+        return reason.contains(Reason.STARTING.words());
+    }
+
     /** Returns the reason for a failure that release 10 sent, other than the refusal of a command or query. */
     public static Reason ofFailure(String text) {
         if (text.endsWith(Reason.NO_MEMBER.words())) {

@@ -56,7 +56,8 @@ public enum Reason {
     // Why a member is not ready, or a host gets no replicas.
     NO_LEADER(50, "it knows no leader"),
     AWAITS_REPLICA(51, "its replica of "),
-    HOST_SILENT(52, "it does not answer");
+    HOST_SILENT(52, "it does not answer"),
+    STARTING(53, "the member is still starting");
 
     private static final List<Reason> ALL = List.of(values());
 

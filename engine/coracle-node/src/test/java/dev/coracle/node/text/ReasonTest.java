@@ -45,7 +45,8 @@ class ReasonTest {
                         "40 < more replicas have warnings>",
                         "50 <it knows no leader>",
                         "51 <its replica of >",
-                        "52 <it does not answer>");
+                        "52 <it does not answer>",
+                        "53 <the member is still starting>");
         assertThat(Reason.values()).allMatch(reason -> Reason.of(reason.code()) == reason);
         assertThat(Reason.of(200)).isEqualTo(Reason.NONE);
     }

@@ -151,7 +151,16 @@ public final class Demo implements Callable<Integer> {
         } finally {
             end();
         }
-        if (status == CommandLine.ExitCode.SOFTWARE || dataDirectory != null) {
+        boolean isInUse = false;
+        for (MemstoreProcess member : members) {
+            if (member.isDirectoryInUse()) {
+                print(
+                        "Member %d still runs, because the demo did not start its process. Stop it yourself.",
+                        member.number());
+                isInUse = true;
+            }
+        }
+        if (status == CommandLine.ExitCode.SOFTWARE || dataDirectory != null || isInUse) {
             print("Data and logs are kept in " + folder);
         } else {
             WorkingDirectories.delete(folder);

@@ -1,5 +1,8 @@
 package dev.coracle.examples.demo;
 
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import dev.coracle.node.FileDisk;
 import dev.coracle.server.MemstoreCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,6 +10,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,6 +121,15 @@ public final class MemstoreProcess {
     /** Checks whether the process is alive, which includes being suspended by SIGSTOP. */
     public boolean isAlive() {
         return process != null && process.isAlive();
+    }
+
+    /** Checks whether any process runs this member, including one that the user has started. */
+    boolean isDirectoryInUse() throws IOException {
+        try (DiskFile lock = new FileDisk().open(directory.resolve("lock"), Disk.Mode.WRITE)) {
+            return !lock.tryLock();
+        } catch (Disk.LockedException | NoSuchFileException e) {
+            return e instanceof Disk.LockedException;
+        }
     }
 
     /** Returns the process ID of the current or most recent run. */

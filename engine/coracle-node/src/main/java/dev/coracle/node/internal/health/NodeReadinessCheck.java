@@ -170,7 +170,8 @@ public final class NodeReadinessCheck {
         if (target == NO_TARGET) {
             return "it has not yet received the leader's commit index";
         }
-        return "it is " + (nodeState.leaderCommit() - nodeState.applied()) + " entries behind"
+        long lag = nodeState.leaderCommit() - nodeState.applied();
+        return (lag > 0 ? "it is " + lag + (lag == 1 ? " entry" : " entries") + " behind" : "it is catching up")
                 + (lacksEntries() ? ", and awaits them or a snapshot" : "");
     }
 }

@@ -257,6 +257,11 @@ public final class HostHealth implements HostedGroupsStatus {
     }
 
     @Override
+    public boolean isStarting() {
+        return !readiness.isReady();
+    }
+
+    @Override
     public GroupCounts counts() {
         return latest.counts();
     }

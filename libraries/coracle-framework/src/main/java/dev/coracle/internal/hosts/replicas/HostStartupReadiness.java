@@ -101,12 +101,12 @@ final class HostStartupReadiness {
                 late.stream().filter(ReplicaStatusSample::hasStopped).toList();
         if (!stopped.isEmpty()) {
             return ReplicaStatusSummary.subject(stopped.get(0)) + "has failed to start"
-                    + (stopped.size() > 1 ? ", as have " + (stopped.size() - 1) + " more" : "")
+                    + ReplicaStatusSummary.andMore(stopped.size() - 1, "as has", "as have")
                     + ". If this host runs a new release, roll it back. Otherwise fix the cause, and run `cluster restart "
                     + host + "`. Cause: " + stopped.get(0).delay();
         }
         return ReplicaStatusSummary.subject(late.get(0)) + "has not caught up since the start"
-                + (late.size() > 1 ? ", nor have " + (late.size() - 1) + " more" : "") + ": "
+                + ReplicaStatusSummary.andMore(late.size() - 1, "nor has", "nor have") + ": "
                 + (late.get(0).isCaughtUp(host)
                         ? "a former host still votes in its group"
                         : late.get(0).delay()

@@ -93,8 +93,9 @@ public final class ReplicaLifecycleReport {
             return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
         }
         if (group == null) {
-            return "the group \"" + name
-                    + "\" has not been created yet, which needs a majority of the hosts with its type";
+            return "this host does not know the group \"" + name
+                    + "\" yet. Either the host is starting, or the group is"
+                    + " new, and its creation needs a majority of the hosts with its type";
         }
         if (!group.concerns(host)) {
             return "this host has no replica of \"" + name + "\", which runs on the hosts " + group.hosts(false);

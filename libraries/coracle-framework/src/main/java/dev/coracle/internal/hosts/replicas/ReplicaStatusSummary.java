@@ -17,25 +17,24 @@ import java.util.function.Predicate;
  * @param elsewhere the number of groups that run only on other hosts
  */
 record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int elsewhere) {
-    /** The maximum length of the summary's two lists: the groups that have warnings, and the resource limits. */
+    /** The length to which the summary's two lists are cut: the groups that have warnings, and the resource limits. */
     private static final int MAX_LISTED = 5;
 
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         sumUp(
                 ReplicaStatusSample::hasStopped,
-                (first, more) -> "has stopped" + (more > 0 ? ", as have " + more + " more" : "")
-                        + "; `cluster groups` shows the cause",
+                (first, more) ->
+                        "has stopped" + andMore(more, "as has", "as have") + "; `cluster groups` shows the cause",
                 warnings);
         sumUp(
                 ReplicaStatusSample::isLeaderless,
-                (first, more) -> "knows no leader" + (more > 0 ? ", nor do " + more + " more" : ""),
+                (first, more) -> "knows no leader" + andMore(more, "nor does", "nor do"),
                 warnings);
         sumUp(
                 sample -> sample.isBehind(host)
                         && !WarningClassifier.hangs(sample.status().warnings()),
-                (first, more) ->
-                        "is catching up" + (more > 0 ? ", as are " + more + " more" : "") + ": " + first.delay(),
+                (first, more) -> "is catching up" + andMore(more, "as is", "as are") + ": " + first.delay(),
                 warnings);
         List<ReplicaStatusSample> warning = matching(
                         sample -> !sample.status().warnings().isEmpty())
@@ -45,12 +44,12 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
                 .toList();
         List<Warnings.Warning> all =
                 new ArrayList<>(Warnings.of(Reason.NONE, warnings).entries());
-        for (ReplicaStatusSample sample : warning.subList(0, Math.min(MAX_LISTED, warning.size()))) {
+        int listed = warning.size() > MAX_LISTED + 1 ? MAX_LISTED : warning.size();
+        for (ReplicaStatusSample sample : warning.subList(0, listed)) {
             Warnings.from(sample.status().warnings()).entries().forEach(each -> all.add(quote(sample, each)));
         }
-        if (warning.size() > MAX_LISTED) {
-            String text =
-                    warning.size() - MAX_LISTED + Reason.MORE_REPLICAS_WARN.words() + "; `cluster groups` lists them";
+        if (warning.size() > listed) {
+            String text = warning.size() - listed + Reason.MORE_REPLICAS_WARN.words() + "; `cluster groups` lists them";
             all.add(new Warnings.Warning(Reason.MORE_REPLICAS_WARN, text));
         }
         return new Warnings(all);
@@ -81,6 +80,10 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
         if (!found.isEmpty()) {
             warnings.add(subject(found.get(0)) + text.apply(found.get(0), found.size() - 1));
         }
+    }
+
+    static String andMore(int more, String singular, String plural) {
+        return more == 0 ? "" : ", " + (more == 1 ? singular : plural) + " " + more + " more";
     }
 
     static String subject(ReplicaStatusSample sample) {

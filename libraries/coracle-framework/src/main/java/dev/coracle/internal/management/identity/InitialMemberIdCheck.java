@@ -11,6 +11,7 @@ import dev.coracle.internal.requests.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.state.directory.ClusterIdentityFile;
 import dev.coracle.node.Clock;
+import dev.coracle.node.text.Reason;
 import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
 import java.util.List;
@@ -102,7 +103,7 @@ public final class InitialMemberIdCheck {
     /** Returns a message that lists the members whose confirmation is still missing. May be called from any thread. */
     public String progress() {
         if (confirmed.isDone()) {
-            return "the member is still starting";
+            return Reason.STARTING.words();
         }
         int all = others.size() + 1;
         return "a new cluster needs " + (needed == others.size() ? "all " : (needed + 1) + " of its ") + all

@@ -5,6 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.node.Vitals;
+import dev.coracle.node.text.PhraseMatcher;
 import dev.coracle.node.text.Reason;
 import dev.coracle.node.text.Warnings;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ public final class ClusterProblemReporter {
         }
         problems.checkReachability();
         problems.checkMembers();
-        return new Warnings(problems.found);
+        return new Warnings(problems.found.stream().distinct().toList());
     }
 
     private void add(String problem) {
@@ -122,13 +123,21 @@ public final class ClusterProblemReporter {
                     .silentPeers()
                     .contains(report.member().id())) {
                 add(MemberIds.nameOf(report.member().id())
-                        + " runs, but its replies do not reach the leader: check the network between them");
+                        + (isConnecting(report)
+                                ? " has not reached the leader yet"
+                                : " runs, but its replies do not reach the leader: check the network between them"));
                 unreachable += isVoter(report) ? 1 : 0;
             }
         }
         if (unreachable > 0 && voters - unreachable - 1 <= voters / 2 && voters - unreachable > voters / 2) {
             add("the cluster cannot tolerate another failure: start the unreachable voters, or replace them");
         }
+    }
+
+    /** Returns whether the leader may not have heard from a member only because that member has just returned. */
+    private static boolean isConnecting(MemberReport report) {
+        return PhraseMatcher.isStarting(report.unreadyReason())
+                || (report.leader() != 0 && report.leaderFor().toSeconds() == 0);
     }
 
     private static boolean isVoter(MemberReport report) {

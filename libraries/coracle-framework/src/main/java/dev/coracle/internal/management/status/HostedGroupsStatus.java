@@ -22,6 +22,11 @@ public interface HostedGroupsStatus {
         reply.done(status);
     }
 
+    /** Returns whether the host has not been ready since its start. */
+    default boolean isStarting() {
+        return false;
+    }
+
     /** Returns the counts of the host's groups, as of the last status request. */
     default GroupCounts counts() {
         return GroupCounts.UNKNOWN;

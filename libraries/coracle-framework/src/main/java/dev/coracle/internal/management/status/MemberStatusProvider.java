@@ -15,6 +15,7 @@ import dev.coracle.internal.requests.version.MemberVersionProvider;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.host.NodeProgress;
 import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
@@ -28,6 +29,9 @@ import java.util.stream.Stream;
 
 /** Collects a member's status, and its report for operators. */
 public final class MemberStatusProvider {
+    /** How long a member that has never been ready counts as starting. After that, its reason is a problem. */
+    private static final Duration STARTUP = Duration.ofSeconds(30);
+
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker view;
     private final GroupStorage storage;
@@ -50,6 +54,7 @@ public final class MemberStatusProvider {
     private final LongSupplier sessionBytes;
     private final MemberTiming timing;
     private final MemberVersionProvider versions;
+    private final long createdNanos;
 
     public MemberStatusProvider(
             DeferredRaftNodeReference node,
@@ -84,6 +89,7 @@ public final class MemberStatusProvider {
         this.sessionBytes = sessionBytes;
         this.timing = timing;
         this.versions = versions;
+        createdNanos = timing.nanoTime();
     }
 
     public void status(long deadlineNanos, Reply<RaftStatus> reply) {
@@ -135,7 +141,12 @@ public final class MemberStatusProvider {
 
     /** Builds this member's report. May block, because it queries the free disk space. */
     public MemberReport report(RaftStatus status) {
-
+        RaftNode running = node.get();
+        boolean isStarting = !status.isReady()
+                && timing.nanoTime() - createdNanos < STARTUP.toNanos()
+                && (running == null
+                        || !NodeProgress.hasKeptUp(running)
+                        || groups.get().isStarting());
         Member self = status.members().stream()
                 .filter(member -> member.id() == node.id())
                 .findFirst()
@@ -143,6 +154,7 @@ public final class MemberStatusProvider {
         return MemberStatusRpc.of(
                 self,
                 status,
+                isStarting,
                 libraryVersion(),
                 versions,
                 leaderFor(),

@@ -22,6 +22,7 @@ import dev.coracle.internal.requests.rpc.Rpc.Role;
 import dev.coracle.internal.requests.rpc.RpcClientUtils;
 import dev.coracle.internal.requests.version.MemberVersionProvider;
 import dev.coracle.node.Vitals;
+import dev.coracle.node.text.Reason;
 import dev.coracle.transport.tcp.CallException;
 import java.time.Duration;
 import java.util.List;
@@ -120,6 +121,7 @@ public final class MemberStatusRpc {
     static MemberReport of(
             Member member,
             RaftStatus status,
+            boolean isStarting,
             String version,
             MemberVersionProvider versions,
             Duration leaderFor,
@@ -144,7 +146,7 @@ public final class MemberStatusRpc {
                 status.snapshotIndex(),
                 usableBytes,
                 status.warnings(),
-                status.activity().unreadyReason(),
+                status.activity().unreadyReason() + (isStarting ? " (" + Reason.STARTING.words() + ")" : ""),
                 status.activity().vitals(),
                 stated.onDisk(),
                 stated.application(),

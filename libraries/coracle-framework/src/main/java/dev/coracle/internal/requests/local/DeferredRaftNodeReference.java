@@ -5,6 +5,7 @@ import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Reason;
 import dev.coracle.raft.RawNode;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ public final class DeferredRaftNodeReference {
     private volatile @Nullable RaftNode node;
 
     /** Supplies the reason why the node has not started yet, for error messages. */
-    private volatile Supplier<String> delay = () -> "the member is still starting";
+    private volatile Supplier<String> delay = Reason.STARTING::words;
 
     /** The commit index at the time the log was opened. */
     private volatile long recoveredCommit;

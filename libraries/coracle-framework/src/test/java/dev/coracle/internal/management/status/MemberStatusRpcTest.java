@@ -21,8 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The status reply of level 10, which members and tools of that level read by position. */
 class MemberStatusRpcTest {
-    /** The Raft state of a member that knows node 1 as the leader of term 1. */
-    private static final String RAFT = "00000000" + "0000000000000001".repeat(7) + "ffffffffffffffff" + "00000000";
+    /** The Raft state of a member that has known node 1 as the leader of term 1 for five seconds. */
+    private static final String RAFT =
+            "00000000" + "%016x".repeat(7).formatted(1, 1, 5_000, 1, 1, 1, 1) + "ffffffffffffffff" + "00000000";
 
     private static final String VITALS =
             "0000000178" + "000000010000000000000003" + "00000000" + "00000000000007d0" + "0000000000000009";

@@ -158,6 +158,8 @@ class StatusPageBrowserTest {
         browser.confirm();
         browser.awaitText("#freed", "Revoke " + leaseText + ": done");
         browser.awaitText("#locks", "Nobody holds a lock.");
+        assertThat(browser.run("return document.activeElement.parentElement.id"))
+                .isEqualTo("freed");
         assertThatThrownBy(holder.keys().lease(lease)::join).hasCauseInstanceOf(StoreException.class);
     }
 
@@ -192,7 +194,7 @@ class StatusPageBrowserTest {
         browser.awaitText("#detail", "Serving groups: 3 of 3");
         host.replica("maps/2").orElseThrow().close();
         browser.awaitText("#grid tr:first-child:has([data-state=stopped])", "maps/2");
-        browser.run("const field = document.querySelector('#group-name'); field.value = '/1'; field.oninput()");
+        browser.run("const field = document.querySelector('#group-name'); field.value = 'MAPS/1'; field.oninput()");
         assertThat(browser.text("#grid tbody")).contains("maps/1").doesNotContain("maps/2");
 
         assertThat(browser.text("main")).contains("Balance leaders");
