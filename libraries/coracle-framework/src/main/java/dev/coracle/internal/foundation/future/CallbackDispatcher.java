@@ -44,7 +44,7 @@ public final class CallbackDispatcher implements Executor {
 
     /**
      * Whether starting a thread to run the callbacks has failed, so that pending promises may be left unprocessed. The
-     * next call of {@link #add} tries again to start the thread.
+     * next call of {@link #add} or {@link #retryIfStranded} tries again to start the thread.
      */
     private volatile boolean stranded;
 
@@ -144,6 +144,13 @@ public final class CallbackDispatcher implements Executor {
                 startDrain();
             }
         } catch (OutOfMemoryError notDeferred) {
+            startDrain();
+        }
+    }
+
+    /** Tries again to run the pending callbacks, if the last attempt has failed for lack of memory or threads. */
+    public void retryIfStranded() {
+        if (stranded) {
             startDrain();
         }
     }

@@ -99,7 +99,9 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
 
     private void publishAndDispatch(@Nullable Object value) {
         // If a thread is still waiting, it will dispatch the callbacks when it wakes up. Otherwise dispatch them here.
-        if (set(value) && !wake()) {
+        // A repeated call wakes the threads again, because the first call may have run out of memory.
+        boolean first = set(value);
+        if (!wake() && first) {
             dispatcher.add(this);
         }
     }

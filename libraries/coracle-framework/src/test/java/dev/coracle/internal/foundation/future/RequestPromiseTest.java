@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.internal.foundation.world.World;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -70,6 +71,24 @@ class RequestPromiseTest {
 
             assertThat(callback.join()).isEqualTo(fails ? "dependents" : "node");
         }
+    }
+
+    @Test
+    void aRepeatedAnswerWakesAThreadWhoseWakeUpWasLost() throws Exception {
+        RequestPromise<String> promise = answersOn(dependents).newPromise();
+        FutureTask<String> waiting = new FutureTask<>(promise::join);
+        Thread waiter = new Thread(waiting);
+        waiter.start();
+        Await.until("the thread waits", () -> promise.equals(LockSupport.getBlocker(waiter)));
+
+        // The batch withholds the first wake-up, as if memory had run out.
+        FlushBatcher.runUnwatched(2, () -> {
+            promise.answer("first");
+            CompletableFuture.runAsync(() -> promise.answer("second"), node).join();
+            Await.until("the thread has woken", waiting::isDone);
+        });
+
+        assertThat(waiting.get()).isEqualTo("first");
     }
 
     @Test

@@ -222,6 +222,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     private void sweep() {
+        results.retryIfStranded();
         long nowNanos = nanoTime();
         Throwable found = null;
         for (Step step : unfinished()) {

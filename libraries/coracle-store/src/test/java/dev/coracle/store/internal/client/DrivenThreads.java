@@ -23,6 +23,9 @@ public final class DrivenThreads implements World.Threads {
     /** How many tasks have run. */
     public long ran;
 
+    /** Whether memory is exhausted, so that no task can be started. */
+    public boolean exhausted;
+
     private final LongSupplier time;
     private final List<Task> tasks = new ArrayList<>();
     private long usesUntilError = -1;
@@ -45,7 +48,7 @@ public final class DrivenThreads implements World.Threads {
 
     /** A step at which the error can be thrown. */
     public void use() {
-        if (usesUntilError-- == 0) {
+        if (exhausted || usesUntilError-- == 0) {
             throw new OutOfMemoryError("injected");
         }
     }
@@ -119,6 +122,9 @@ public final class DrivenThreads implements World.Threads {
 
     @Override
     public void runToEnd(String name, Runnable task) {
+        if (exhausted) {
+            throw new OutOfMemoryError("injected");
+        }
         task.run();
     }
 
