@@ -7,6 +7,7 @@ import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.foundation.bytes.WireFormat;
 import dev.coracle.internal.requests.retry.LeaderTask;
 import dev.coracle.transport.tcp.internal.spi.CallHandler.Responder;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
@@ -15,11 +16,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,6 +47,12 @@ class RpcTest {
     private static final Map<Integer, Declared> DECLARED = new TreeMap<>();
     private static final List<String> PROPERTIES = new ArrayList<>();
     private static final List<Message> MESSAGES = new ArrayList<>();
+
+    /** The records and enum constants whose order determines a format. */
+    private static final Set<Object> DERIVED = new HashSet<>();
+
+    /** The records and enum constants that {@link #describe} has met. */
+    private static final Set<Object> DESCRIBED = new HashSet<>();
 
     @BeforeAll
     static void load() throws Exception {
@@ -72,8 +81,12 @@ class RpcTest {
                         .replaceAll("[/\\\\]", ".");
                 Class<?> type = Class.forName(name, false, Rpc.class.getClassLoader());
                 for (Field field : type.getDeclaredFields()) {
-                    if (field.getType() == Rpc.class && Modifier.isStatic(field.getModifiers())) {
-                        field.setAccessible(true);
+                    if (!Modifier.isStatic(field.getModifiers()) || !holdsFormat(field.getType())) {
+                        continue;
+                    }
+                    field.setAccessible(true);
+                    findDerived(field.get(null));
+                    if (field.getType() == Rpc.class) {
                         Declared declared =
                                 new Declared((Rpc<?, ?>) field.get(null), LeaderTask.class.isAssignableFrom(type));
                         assertThat(DECLARED.put(declared.rpc.number(), declared))
@@ -84,6 +97,34 @@ class RpcTest {
             }
         }
         DECLARED.remove(0); // The number of a task that is never sent.
+    }
+
+    private static boolean holdsFormat(Class<?> type) {
+        return type == WireFormat.class
+                || (type.isRecord()
+                        && Stream.of(type.getRecordComponents()).anyMatch(each -> each.getType() == WireFormat.class));
+    }
+
+    /** Follows the values that a format's lambdas have captured, down to each result of {@link WireFormat#fieldsOf}. */
+    private static void findDerived(Object value) throws IllegalAccessException {
+        if (value instanceof Constructor<?> canonical && canonical.getParameterCount() > 0) {
+            DERIVED.add(canonical.getDeclaringClass());
+        } else if (value instanceof List<?> elements) {
+            for (Object element : elements) {
+                if (element instanceof Enum) {
+                    DERIVED.add(element);
+                } else {
+                    findDerived(element);
+                }
+            }
+        } else if (value != null && value.getClass().getName().startsWith("dev.coracle.")) {
+            for (Field field : value.getClass().getDeclaredFields()) {
+                if (!Modifier.isStatic(field.getModifiers())) {
+                    field.setAccessible(true);
+                    findDerived(field.get(value));
+                }
+            }
+        }
     }
 
     private static Message message(int number, boolean isRequest, byte[] bytes, String value)
@@ -143,13 +184,27 @@ class RpcTest {
         }
     }
 
+    @Test
+    void everyRecordAndConstantOfADerivedFormatOccursInARecordedMessage() throws Exception {
+        for (Message message : MESSAGES) {
+            describe(message.format.decode(message.bytes));
+        }
+        assertThat(DERIVED)
+                .contains(MemberRpcs.Timeout.class)
+                .filteredOn(each -> !DESCRIBED.contains(each))
+                .isEmpty();
+    }
+
     private static <T> byte[] reencode(WireFormat<T> format, byte[] bytes) throws MalformedException {
         return format.encode(format.decode(bytes));
     }
 
     /** Names each field with its value, so that swapping two fields of the same type is noticed. */
     private static String describe(Object value) {
-        if (value instanceof Record) {
+        if (value instanceof Enum) {
+            DESCRIBED.add(value);
+        } else if (value instanceof Record) {
+            DESCRIBED.add(value.getClass());
             return Stream.of(value.getClass().getRecordComponents())
                     .map(field -> field.getName() + "=" + describe(valueOf(field, value)))
                     .collect(Collectors.joining(" ", "(", ")"));
