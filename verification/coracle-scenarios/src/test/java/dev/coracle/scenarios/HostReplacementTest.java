@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.hosts.RunningHost;
+import dev.coracle.node.text.Reason;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -21,7 +24,9 @@ import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import dev.coracle.wal.WalOptions;
 import java.lang.reflect.Field;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -53,9 +58,12 @@ class HostReplacementTest {
                     .apply(builder)
                     .segmentBytes(16_384)
                     .heartbeatTicks(3)
-                    .type(TYPE.replicas(this.replicas))
+                    .type(type())
                     .zone("zone-" + processes.numberOf(host) % 3));
+
+    /** The number of replicas of each group, or 0 for one on every host. */
     private int replicas = 3;
+
     private UnaryOperator<RaftHostBuilder> settings = builder -> builder;
     private HostClient client;
 
@@ -64,10 +72,14 @@ class HostReplacementTest {
         cluster.close();
     }
 
+    private GroupType<String, String, RegisterStateMachine> type() {
+        return replicas == 0 ? TYPE : TYPE.replicas(replicas);
+    }
+
     private void found(int hosts, int shards) {
         MultiGroupCluster.groupNames("carts", shards)
                 .forEach(name -> cluster.newGroup(name, Codec.utf8(), Codec.utf8()));
-        cluster.declare("carts", shards, host -> TYPE.replicas(replicas));
+        cluster.declare("carts", shards, host -> type());
         IntStream.range(0, hosts).forEach(host -> processes.addHost());
         all().forEach(host -> cluster.startFirst(host, hosts));
         until(() -> all().allMatch(this::isReady));
@@ -142,6 +154,31 @@ class HostReplacementTest {
         }
 
         assertAllServe();
+    }
+
+    @Test
+    void theWarningOfAReplicaThatAwaitsItsVoteCarriesItsCode() {
+        replicas = 0;
+        found(3, 1);
+        int joiner = processes.addHost();
+        all().forEach(host ->
+                processes.network().slowDown(processes.address(joiner), processes.address(host), STEP.toNanos()));
+        join(joiner);
+
+        Set<Reason> reasons = new HashSet<>();
+        until(() -> {
+            // Ask over the network, because the host's start returns only when its replicas vote.
+            CompletableFuture<HostStatus> status = client.status(Member.voter(4, processes.address(joiner)));
+            if (processes.runUntilDone(status, LIMIT) && !status.isCompletedExceptionally()) {
+                status.join().groups().stream()
+                        .flatMap(group -> Warnings.from(group.warnings()).entries().stream())
+                        .filter(warning -> warning.text().contains("does not vote yet"))
+                        .forEach(warning -> reasons.add(warning.reason()));
+            }
+            return !reasons.isEmpty();
+        });
+
+        assertThat(reasons).containsExactly(Reason.AWAITS_VOTE);
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.coracle.internal.state.machine.DivergenceDetector;
 import dev.coracle.internal.state.machine.ReplicatedState;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Warnings;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.Bytes;
 import java.util.List;
@@ -118,7 +119,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         // when its promotion is overdue.
         boolean isExpected = group.target() == MemberIds.hostOf(node.id()) && !promotion.isOverdue();
         List<String> waiting = group.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
-        return Stream.concat(waiting.stream(), planExecutor.warnings().stream()).toList();
+        return Warnings.join(Stream.of(waiting, planExecutor.warnings()));
     }
 
     @Override
