@@ -37,6 +37,7 @@ module dev.coracle.node {
             dev.coracle.testkit,
             dev.coracle.examples,
             dev.coracle.server,
+            dev.coracle.store,
             dev.coracle.transport.grpc,
             dev.coracle.transport.http,
             dev.coracle.transport.tcp;
