@@ -163,9 +163,11 @@ class StoppedMemberTest {
         ClientSession<String, Long> session = rafts.get(0).openSession().join();
         session.propose("one").join();
         rafts.get(1).propose("two").join();
-        // The entry that raises the level must not fall between the two backups.
+        // The leader's own entries must not fall between the two backups.
         Await.until(() ->
                 Files.readString(cluster.directory("c").resolve("cluster")).contains("lowest-level=11"));
+        assertThat(Cluster.lines(rafts.get(2))).containsExactly("one", "two");
+        Internals.awaitRecordedOutcomes(rafts.get(2));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         rafts.get(2).backup(backup);
         ByteArrayOutputStream called = new ByteArrayOutputStream();

@@ -40,8 +40,10 @@ class BackupSchemaEntryTest {
 
     private static WriterSchema schema() {
         Codec<Order> orders = Codec.records(Order.class);
+        // The fixed bytes contain this name of the class.
+        String name = "dev.coracle.internal.backup.BackupSchemaEntryTest$Order";
         return WriterSchema.of(CodecSchema.of(orders, Codec.utf8(), null))
-                .withSnapshots(ClassSchemas.of(List.of(Order.class)))
+                .withSnapshots(ClassSchemas.of(List.of(Order.class)).withNames(actual -> name))
                 .plusRenames(Set.of("shape-4511e7d0"));
     }
 

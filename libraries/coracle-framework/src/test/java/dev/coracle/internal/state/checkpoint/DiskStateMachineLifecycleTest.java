@@ -111,11 +111,12 @@ class DiskStateMachineLifecycleTest {
     /** Member {@code a}, with the lines "one" and "two" in a segment each. */
     private <S extends FileJournal> Raft<String, Long, S> startWithTwoSegments(S machine) throws Exception {
         Raft<String, Long, S> raft = start("a", machine);
-        // After that the leader appends nothing by itself.
+        // The leader's own entries must precede the last snapshot.
         Await.until(
                 "the switch", () -> Internals.engine(raft).replica().required().onDisk());
         for (String line : List.of("one", "two")) {
             raft.propose(line).join();
+            Internals.awaitRecordedOutcomes(raft);
             raft.snapshot().join();
         }
         Await.until("one checkpoint", () -> checkpoints("a").size() == 1);
