@@ -33,6 +33,9 @@ public final class BreakableLine implements AutoCloseable {
 
     private volatile int forgotten = -1;
 
+    /** How many more bytes pass towards the callers on connections other than the first. */
+    private long responseRoom = Long.MAX_VALUE;
+
     /** @param limit how many bytes pass towards the node before the line is broken for the first time */
     public BreakableLine(String target, long limit) throws IOException {
 
@@ -60,10 +63,16 @@ public final class BreakableLine implements AutoCloseable {
         forgotten = open.size();
     }
 
+    /** Holds back the responses on all connections but the first, as congestion does, after so many more bytes. */
+    public synchronized void stallResponsesAfter(long bytes) {
+        responseRoom = bytes;
+        notifyAll();
+    }
+
     /** Breaks all connections; those that follow pass on everything. */
     public synchronized void breakOff() throws IOException {
         limit = Long.MAX_VALUE;
-        notifyAll();
+        stallResponsesAfter(Long.MAX_VALUE);
         for (Socket socket : open) {
             socket.close();
         }
@@ -130,11 +139,20 @@ public final class BreakableLine implements AutoCloseable {
             if (limited) {
                 awaitRoom(count);
                 passed.addAndGet(count);
+            } else if (position > 2) {
+                takeResponseRoom(count);
             }
             to.write(block, 0, count);
             to.flush();
         }
         to.close();
+    }
+
+    private synchronized void takeResponseRoom(int count) throws InterruptedException {
+        while (count > responseRoom) {
+            wait();
+        }
+        responseRoom -= count;
     }
 
     private synchronized void awaitRoom(int count) throws InterruptedException {

@@ -454,23 +454,33 @@ class FramedCallsTest {
     }
 
     @Test
-    void aLargeRequestFailsBeforeItsDeadlineIfOnlyItsConnectionIsSilent() throws Exception {
-        assumeTrue(security == Security.TLS, "takes two seconds, so it runs once");
-        BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE);
-        opened.add(line);
+    void aLargeRequestFailsBeforeItsDeadlineIfOnlyItsConnectionIsSilentBetweenFrames() throws Exception {
+        assumeTrue(security == Security.PLAINTEXT && inBundles, "takes seconds, so it runs once");
+        String address = node("127.0.0.1:0").boundAddress();
+        BreakableLine line = new BreakableLine(address, Long.MAX_VALUE);
+        BreakableLine congested = new BreakableLine(address, Long.MAX_VALUE);
+        opened.addAll(List.of(line, congested));
         TcpClient client = client(line.address());
+        connect(client, congested.address());
         byte[] large = new byte[CallPart.FRAME_BYTES];
-        call(client, line.address(), ECHO, large, LONG).get();
+        congested.stallResponsesAfter(large.length / 2);
+        CompletableFuture<byte[]> slow = call(client, congested.address(), ECHO, large, Duration.ofHours(1));
 
-        line.forgetNewest();
-        CompletableFuture<byte[]> lost = call(client, line.address(), ECHO, large, Duration.ofHours(1));
-        Await.until("the request ends", () -> {
-            connect(client, line.address());
-            return lost.isDone();
-        });
+        // The second round outlasts the time after which the congested connection would be closed.
+        for (int round = 0; round < 2; round++) {
+            assertThat(call(client, line.address(), ECHO, large, LONG).get()).isEqualTo(large);
+            line.forgetNewest();
+            CompletableFuture<byte[]> lost = call(client, line.address(), ECHO, large, Duration.ofHours(1));
+            Await.until("the request ends", () -> {
+                connect(client, line.address());
+                connect(client, congested.address());
+                return lost.isDone();
+            });
+            assertThatThrownBy(lost::join).hasMessageContaining("gone silent");
+        }
 
-        assertThatThrownBy(lost::join).hasMessageContaining("gone silent");
-        assertThat(call(client, line.address(), ECHO, large, LONG).get()).isEqualTo(large);
+        congested.stallResponsesAfter(Long.MAX_VALUE);
+        assertThat(slow.get()).isEqualTo(large);
     }
 
     /** Whoever damages its requests gets an end, and everybody else goes on. */

@@ -76,6 +76,9 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     /** Whether a frame has arrived since the last check for keepalives. */
     private volatile boolean heard;
 
+    /** Whether only a part of the latest frame has arrived. */
+    private volatile boolean isInFrame;
+
     private volatile boolean greeted;
 
     /** Whether the stream accepts no new requests. Pending requests may still get their responses. */
@@ -115,7 +118,10 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     }
 
     private void connect() {
-        call.onPartialFrame(calls::onPartialFrame);
+        call.onPartialFrame(() -> {
+            isInFrame = true;
+            calls.onPartialFrame();
+        });
         call.request();
         call.send(
                 LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes, sibling != null))));
@@ -220,6 +226,7 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
     public void onMessage(byte[] frame) {
         call.request();
         heard = true;
+        isInFrame = false;
         if (greeted && frame.length == 0) {
             return;
         }
@@ -258,13 +265,14 @@ final class OutgoingCallStream implements ClientFrameStream.Listener, OutgoingCa
 
     /**
      * Closes this connection if it alone is silent, so that its requests can be retried. A keepalive does not count as
-     * missed if the other connection is silent too, or may be filling a slow link.
+     * missed if the other connection is silent too, or may be filling a slow link. Nor does it count during a frame,
+     * because congestion can stall a large response for seconds.
      */
     private void checkKeepalives(Supplier<@Nullable OutgoingCallStream> sibling, int missedBefore) {
         long withinNanos = TimeUnit.MILLISECONDS.toNanos(KEEPALIVE_MILLIS);
         OutgoingCallStream other = sibling.get();
         boolean otherWorks = other != null && other.takeHeard() && !other.isReceiving(withinNanos);
-        int missed = takeHeard() || isReceiving(withinNanos) ? 0 : missedBefore + (otherWorks ? 1 : 0);
+        int missed = takeHeard() || isInFrame ? 0 : missedBefore + (otherWorks ? 1 : 0);
         if (missed == MAX_MISSED_KEEPALIVES) {
             end("the connection for large requests has gone silent");
         } else if (!ended.get()) {
