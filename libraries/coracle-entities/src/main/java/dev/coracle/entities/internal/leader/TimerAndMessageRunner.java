@@ -110,7 +110,6 @@ record TimerAndMessageRunner(
         } else if (lane == PendingTimerOrMessage.Lane.INBOX
                 && letter != null
                 && letter.reason() == null
-                && batch.mayHaveBlockedMessages()
                 && batch.blockedMessages.exists(job.key())) {
             jobs.remove(job);
             batch.blockedMessages.append(letter);

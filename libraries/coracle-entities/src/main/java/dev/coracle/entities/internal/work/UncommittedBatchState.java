@@ -126,11 +126,6 @@ public final class UncommittedBatchState {
         return metadata.received() - inbox.taken + blockedMessages.length(entity) + parking.count;
     }
 
-    /** Returns false if no entity has a queue of blocked messages. */
-    public boolean mayHaveBlockedMessages() {
-        return parking.count + blockedMessages.count > 0;
-    }
-
     public long bytes() {
         return rows.bytes() + outgoing.bytes();
     }

@@ -11,8 +11,9 @@ import java.util.stream.IntStream;
  */
 public final class GroupNames {
     private static final int MAX_CHARS = 100;
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
-    private static final Pattern GROUP = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*(/\\d{1,9})?");
+    private static final Pattern GROUP = Pattern.compile(NAME.pattern() + "(/\\d{1,9})?");
 
     private GroupNames() {}
 
@@ -22,13 +23,7 @@ public final class GroupNames {
      * @throws IllegalArgumentException if the name is invalid
      */
     public static String require(String field, String name) {
-        // A regular expression would be too slow, because each message's recipient is validated.
-        boolean isValid = !name.isEmpty() && name.length() <= MAX_CHARS;
-        for (int i = 0; isValid && i < name.length(); i++) {
-            char next = name.charAt(i);
-            isValid = (next < 128 && Character.isLetterOrDigit(next)) || (i > 0 && "._-".indexOf(next) >= 0);
-        }
-        if (!isValid) {
+        if (name.length() > MAX_CHARS || !NAME.matcher(name).matches()) {
             String shown = LogText.oneLine(name.substring(0, Math.min(name.length(), MAX_CHARS)));
             throw new IllegalArgumentException(field + ": \"" + shown + "\" must have 1 to " + MAX_CHARS
                     + " ASCII letters, digits, dots, hyphens and underscores, and begin with a letter or digit");
