@@ -42,10 +42,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives one shard step by step through orders of events that the simulation rarely produces. By default, attempts fail. */
 class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Environment {
@@ -66,6 +69,7 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     private long term = 1;
     private boolean isHandingOver;
     private long nanos;
+    private int hungReplicas;
 
     /** Runs between the proposal of a call's batch and its commit. */
     private Runnable beforeCommit = () -> {};
@@ -297,6 +301,45 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         assertThat(storesResult(finishAttempt())).isTrue();
     }
 
+    /** A leader's first 600 results are stored, and later ones leave no trace if they hang. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 600})
+    void aResultThatHangsLeadersSparesTheLastOfThreeReplicas(int earlierTasks) {
+        services.add(CHARGE, (cents, attempt) -> new Booking.Note("paid"));
+        IntStream.range(0, earlierTasks).forEach(i -> pay("first" + i, 1));
+        bookings.of("ann").call(new Pay(1)).join();
+        hangOnEachResult();
+        assertThat(hungReplicas).isEqualTo(2);
+        assertThat(parked())
+                .extracting(ParkedWork::key, ParkedWork::endedLeaders)
+                .containsExactly(tuple("ann", 1));
+    }
+
+    @Test
+    void theLastReplicaIsSparedIfNoMarkNamesTheResultsThatHungTheOthers() {
+        services.add(CHARGE, (cents, attempt) -> new Booking.Note("paid"));
+        bookings.of("ann").call(new Pay(1)).join();
+        hungReplicas = 2;
+        changeLeader();
+        hangOnEachResult();
+        assertThat(hungReplicas).isEqualTo(2);
+    }
+
+    /** Runs all attempts, and replaces each leader whose batch has run a command. */
+    private void hangOnEachResult() {
+        for (int turn = 0; turn < 20 && hungReplicas < 3; turn++) {
+            attempts.forEach(Runnable::run);
+            attempts.clear();
+            Batch batch = (Batch) decide().orElse(null);
+            if (batch != null && batch.writes().stream().anyMatch(write -> write.key()[0] == RowKeys.STATE)) {
+                hungReplicas++;
+                shard.onLeadership(++term);
+            } else if (batch != null) {
+                shard.apply(batch, log);
+            }
+        }
+    }
+
     private Batch pay(String key, long cents) {
         bookings.of(key).call(new Pay(cents)).join();
         return finishAttempt();
@@ -359,6 +402,11 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
             @Override
             public long term() {
                 return term;
+            }
+
+            @Override
+            public double respondingPart() {
+                return (3 - hungReplicas) / 3.0;
             }
 
             @Override
