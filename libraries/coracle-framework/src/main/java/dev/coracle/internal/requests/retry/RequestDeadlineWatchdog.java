@@ -45,6 +45,9 @@ public final class RequestDeadlineWatchdog {
      */
     private volatile long dueNanos;
 
+    /** Whether the last check failed no request because it was late itself. Guarded by {@code this}. */
+    private boolean wasLate;
+
     RequestDeadlineWatchdog(LeaderRequestRouter route) {
         this.route = route;
     }
@@ -108,11 +111,15 @@ public final class RequestDeadlineWatchdog {
             // Clear this flag first, so that a new check can still be scheduled if the code below throws an
             // OutOfMemoryError.
             scheduled = false;
+            // A late check indicates a pause of the whole process, so the application's code gets one more interval.
+            long nowNanos = route.nanoTime();
+            boolean isLate = !wasLate && nowNanos - dueNanos > CHECK_INTERVAL_NANOS;
             overdue = running.stream()
-                    .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
+                    .filter(request -> route.hasStopped() || (!isLate && nowNanos - request.deadlineNanos() >= 0))
                     .toList();
             overdue.forEach(running::remove);
             reschedule = !running.isEmpty();
+            wasLate = isLate && reschedule;
         }
         if (reschedule) {
             checkWithin(CHECK_INTERVAL_NANOS);
