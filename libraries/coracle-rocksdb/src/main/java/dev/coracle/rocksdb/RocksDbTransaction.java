@@ -1,8 +1,6 @@
 package dev.coracle.rocksdb;
 
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -92,8 +90,7 @@ public final class RocksDbTransaction implements RocksDbReader {
     public void deleteRange(String family, byte[] first, byte[] end) {
         FamilyChanges pending = changesOf(family);
         ValidatingWriteBatch.requireDeletable(database.options, first, end);
-        pending.rows.subMap(first, end).clear();
-        pending.deletedRanges.add(Map.entry(first.clone(), end.clone()));
+        pending.deleteRange(first.clone(), end.clone());
     }
 
     private FamilyChanges changesOf(String family) {
@@ -116,7 +113,7 @@ public final class RocksDbTransaction implements RocksDbReader {
                 continue;
             }
             ColumnFamilyHandle handle = machine.familyForWriting(family.getKey());
-            for (Map.Entry<byte[], byte[]> range : pending.deletedRanges) {
+            for (Map.Entry<byte[], byte[]> range : pending.deletedRanges.entrySet()) {
                 batch.deleteRange(handle, range.getKey(), range.getValue());
             }
             for (Map.Entry<byte[], byte @Nullable []> row : pending.rows.entrySet()) {
@@ -135,7 +132,8 @@ public final class RocksDbTransaction implements RocksDbReader {
         /** The new value of each changed key, or null for a deletion. */
         final NavigableMap<byte[], byte @Nullable []> rows = new TreeMap<>(order);
 
-        final List<Map.Entry<byte[], byte[]>> deletedRanges = new ArrayList<>();
+        /** The end of each deleted range, by its first key. Ranges that overlap are merged. */
+        final NavigableMap<byte[], byte[]> deletedRanges = new TreeMap<>(order);
 
         void set(byte[] key, byte @Nullable [] value) {
             // Replace the key too, as RocksDB does if its comparator treats different bytes as equal.
@@ -143,11 +141,21 @@ public final class RocksDbTransaction implements RocksDbReader {
             rows.put(key.clone(), value);
         }
 
+        void deleteRange(byte[] first, byte[] end) {
+            rows.subMap(first, end).clear();
+            Map.Entry<byte[], byte[]> atFirst = deletedRangeAt(first);
+            Map.Entry<byte[], byte[]> atEnd = deletedRangeAt(end);
+            deletedRanges.subMap(first, true, end, true).clear();
+            deletedRanges.put(atFirst == null ? first : atFirst.getKey(), atEnd == null ? end : atEnd.getValue());
+        }
+
         boolean hidesStored(byte[] key) {
-            return rows.containsKey(key)
-                    || deletedRanges.stream()
-                            .anyMatch(range -> order.compare(range.getKey(), key) <= 0
-                                    && order.compare(key, range.getValue()) < 0);
+            return rows.containsKey(key) || deletedRangeAt(key) != null;
+        }
+
+        private Map.@Nullable Entry<byte[], byte[]> deletedRangeAt(byte[] key) {
+            Map.Entry<byte[], byte[]> range = deletedRanges.floorEntry(key);
+            return range != null && order.compare(key, range.getValue()) < 0 ? range : null;
         }
     }
 

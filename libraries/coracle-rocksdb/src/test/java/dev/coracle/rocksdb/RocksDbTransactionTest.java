@@ -5,14 +5,20 @@ import static dev.coracle.rocksdb.Table.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.AbstractComparator;
+import org.rocksdb.ComparatorOptions;
 
 @Tag("slow")
 class RocksDbTransactionTest {
@@ -64,6 +70,64 @@ class RocksDbTransactionTest {
 
         assertThat(seen).containsExactly("b", "c", "f", "g");
         assertThat(table.rows("default")).containsExactly("a=new", "b=visited", "f=visited", "g=visited");
+    }
+
+    @Test
+    void rangesThatOverlapTouchOrAreEmptyDeleteExactlyTheirKeys() {
+        long seed = System.nanoTime();
+        System.out.println("seed " + seed);
+        Random random = new Random(seed);
+        for (int round = 0; round < 200; round++) {
+            TreeMap<Integer, String> expected = new TreeMap<>();
+            for (int key = 0; key < 9; key++) {
+                table.put("more", bytes("" + key), bytes("old"));
+                expected.put(key, key + "=old");
+            }
+            table.inTransaction(transaction -> {
+                for (int i = 0; i < 5; i++) {
+                    int first = random.nextInt(9);
+                    int end = Math.min(9, first + random.nextInt(5));
+                    transaction.deleteRange("more", bytes("" + first), bytes("" + end));
+                    expected.subMap(first, end).clear();
+                    assertThat(Table.rows(transaction, "more")).containsExactlyElementsOf(expected.values());
+                }
+            });
+
+            assertThat(table.rows("more")).containsExactlyElementsOf(expected.values());
+        }
+    }
+
+    @Test
+    void aReadDoesNotCompareItsKeyWithEveryDeletedRange(@TempDir Path directory) throws Exception {
+        AtomicInteger comparisons = new AtomicInteger();
+        try (ComparatorOptions settings = new ComparatorOptions();
+                AbstractComparator counting = new AbstractComparator(settings) {
+                    @Override
+                    public String name() {
+                        return "counting";
+                    }
+
+                    @Override
+                    public int compare(ByteBuffer one, ByteBuffer other) {
+                        comparisons.incrementAndGet();
+                        return one.compareTo(other);
+                    }
+                }) {
+            Table counted = new Table(options -> options.setComparator(counting));
+            counted.open(directory);
+            try {
+                counted.inTransaction(transaction -> {
+                    for (int i = 0; i < 500; i++) {
+                        transaction.deleteRange(bytes(i + "a"), bytes(i + "b"));
+                    }
+                    comparisons.set(0);
+                    assertThat(transaction.get(bytes("250c"))).isNull();
+                    assertThat(comparisons).hasValueLessThan(50);
+                });
+            } finally {
+                counted.close();
+            }
+        }
     }
 
     @Test
