@@ -93,10 +93,11 @@ public interface Till extends ActiveStateMachine<String, Long> {
 
     /** Starts a host whose wall clock is ahead, also on the jars of a release that has its {@code World} elsewhere. */
     static RaftHost start(RaftHostBuilder builder, long aheadMillis) throws Exception {
-        if (Till.class.getResource("/dev/coracle/World.class") == null) {
+        boolean isPublic = Till.class.getResource("/dev/coracle/World.class") != null;
+        if (!isPublic && Till.class.getResource("/dev/coracle/internal/world/World.class") == null) {
             return FrameworkAccess.get().start(builder, world(aheadMillis));
         }
-        Class<?> type = Class.forName("dev.coracle.World");
+        Class<?> type = Class.forName(isPublic ? "dev.coracle.World" : "dev.coracle.internal.world.World");
         Object real = type.getMethod("real").invoke(null);
         List<Object> parts = new ArrayList<>();
         for (RecordComponent component : type.getRecordComponents()) {
@@ -104,7 +105,12 @@ public interface Till extends ActiveStateMachine<String, Long> {
             parts.add(part instanceof Clock clock ? ahead(clock, aheadMillis) : part);
         }
         Object world = type.getConstructors()[0].newInstance(parts.toArray());
-        return (RaftHost) RaftHostBuilder.class.getMethod("start", type).invoke(builder, world);
+        return (RaftHost)
+                (isPublic
+                        ? RaftHostBuilder.class.getMethod("start", type).invoke(builder, world)
+                        : FrameworkAccess.class
+                                .getMethod("start", RaftHostBuilder.class, type)
+                                .invoke(FrameworkAccess.get(), builder, world));
     }
 
     private static Clock ahead(Clock real, long aheadMillis) {
