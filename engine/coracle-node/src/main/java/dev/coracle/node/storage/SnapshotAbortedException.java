@@ -6,6 +6,7 @@ import java.io.IOException;
 public final class SnapshotAbortedException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the exception. */
     public SnapshotAbortedException() {
         super("the state machine was closed for a shutdown or to install the leader's snapshot");
     }

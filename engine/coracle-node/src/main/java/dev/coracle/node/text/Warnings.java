@@ -13,6 +13,7 @@ public final class Warnings extends AbstractList<String> {
 
     private final List<Warning> entries;
 
+    /** Creates a list of the given warnings. */
     public Warnings(List<Warning> entries) {
         this.entries = List.copyOf(entries);
     }
@@ -39,6 +40,7 @@ public final class Warnings extends AbstractList<String> {
                 .toList());
     }
 
+    /** Returns the messages with their reasons. */
     public List<Warning> entries() {
         return entries;
     }
@@ -58,10 +60,12 @@ public final class Warnings extends AbstractList<String> {
         return has(Reason.DISK_HANGS, Reason.DISK_FULL);
     }
 
+    /** Returns the warnings that meet a condition. */
     public Warnings filter(Predicate<Warning> kept) {
         return new Warnings(entries.stream().filter(kept).toList());
     }
 
+    /** Returns warnings with changed messages and the same reasons. */
     public Warnings reword(UnaryOperator<String> change) {
         return new Warnings(entries.stream()
                 .map(each -> new Warning(each.reason, change.apply(each.text)))
