@@ -412,30 +412,6 @@ class ShardTest {
         assertThat(lines).isEqualTo(fixture);
     }
 
-    /** Released bytes must stay readable: add a file instead of changing this one. */
-    @Test
-    void mergedMessagesRunInOrderAndHaveTheFormatOfTheFixture() throws IOException {
-        HexFormat hex = HexFormat.of();
-        byte[] merged = shard.mergeMessages(Stream.of(new Book(2), new Book(3), new Book(4))
-                .map(book ->
-                        ShardRequest.CODEC.encode(new Letter("ann", bytes(book), "bob", "accounts", "", null, null)))
-                .toList());
-        receive(bytes(new Open(1)));
-        shard.apply(ShardRequest.CODEC.decode(merged), log);
-        receive(bytes(new Book(5)));
-        checkCounts();
-        List<String> lines = new ArrayList<>(List.of("entry " + hex.formatHex(merged)));
-        shard.rows().stream()
-                .filter(row -> row.key()[0] == RowKeys.HEAD || row.key()[0] == RowKeys.INBOX)
-                .forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));
-        settle();
-        assertThat(batches.stream().flatMap(batch -> batch.events().stream()).map(emit -> (int) emit.event()[7]))
-                .endsWith(2, 3, 4, 5);
-        assertThat(shard.storedWork().waitingMessages()).isZero();
-        assertThat(shard.receivedBytes()).isZero();
-        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/messages-11.txt")));
-    }
-
     private static ShardRequest taggedCall() {
         Pay pay = new Pay("bob", 1);
         return new ShardRequest.Call(

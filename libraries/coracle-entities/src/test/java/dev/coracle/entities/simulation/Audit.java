@@ -138,8 +138,8 @@ final class Audit {
 
     /** Returns the past of a replica after it has applied an entry. */
     synchronized Past onApplied(Life life, Past before, ShardRequest input, long index) {
-        Past after = input instanceof Batch batch ? onBatch(life, before, batch, index) : before;
-        for (Letter letter : Mail.lettersIn(input)) {
+        Past after;
+        if (input instanceof Letter letter) {
             Past.Received received = Past.Received.of(letter);
             Mail mail = received.mail();
             require(
@@ -154,10 +154,9 @@ final class Audit {
             } else if (mail.isBetweenTypes() && !mail.mayBounce()) {
                 seen.add(mail.step().kind() + " between types");
             }
-            after = after.then(received, mail.to(), model -> model.inbox.add(mail));
-        }
-        if (input instanceof ShardRequest.Letters) {
-            seen.add("merged messages");
+            after = before.then(received, mail.to(), model -> model.inbox.add(mail));
+        } else {
+            after = onBatch(life, before, (Batch) input, index);
         }
         advance(life, after, index, after.length - before.length);
         return after;

@@ -71,12 +71,6 @@ public class EntityBugsTest {
                     "batch.blockedMessages.exists(job.key())",
                     "false"),
             bug(
-                    "merged messages change their order",
-                    Promise.MESSAGES,
-                    "shard/ShardStateMachine",
-                    "commands.stream()",
-                    "commands.stream().sorted(java.util.Arrays::compare)"),
-            bug(
                     "a refund is sent twice",
                     Promise.MESSAGES,
                     "leader/TimerAndMessageRunner",

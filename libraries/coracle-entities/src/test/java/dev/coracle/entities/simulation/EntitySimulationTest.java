@@ -100,7 +100,6 @@ class EntitySimulationTest {
                 "TIMER",
                 "MESSAGE",
                 "REFUND",
-                "merged messages",
                 "a full shard",
                 "MESSAGE between types",
                 "REFUND between types",
@@ -133,8 +132,11 @@ class EntitySimulationTest {
                 "DEPLOY");
         Set<String> seen = new TreeSet<>();
         runUntil(List.of(Refusal.SHARDS_DELETED), AdminOperationType.DELETE, SEED_WITH_DELETED_SHARDS, seen);
-        runUntil(List.of("SKIP_ENTRY", "a bug in merged messages"), AdminOperationType.SKIP_ENTRY, 1, seen);
-        Stream.of(AdminOperationType.RECOVER, AdminOperationType.RESTORE_GROUP, AdminOperationType.RESTORE_COPY)
+        Stream.of(
+                        AdminOperationType.SKIP_ENTRY,
+                        AdminOperationType.RECOVER,
+                        AdminOperationType.RESTORE_GROUP,
+                        AdminOperationType.RESTORE_COPY)
                 .forEach(operation -> runUntil(List.of(operation.name()), operation, 1, seen));
         runUntil(expected, AdminOperationType.DEPLOY, 1, seen);
     }

@@ -1,22 +1,11 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import java.util.List;
 
 /** A message or a refund. */
 record Mail(Step step, String from, String to, boolean hasRefund) {
-    /** Returns the messages that a log entry delivers. */
-    static List<Letter> lettersIn(ShardRequest entry) {
-        if (entry instanceof ShardRequest.Letters merged) {
-            return merged.rows().stream().map(RowValueFormats.LETTER::decode).toList();
-        }
-        return entry instanceof Letter letter ? List.of(letter) : List.of();
-    }
-
     static Mail of(Letter letter) {
         return new Mail(
                 (Step) EntitySchema.of(Account.TYPE)

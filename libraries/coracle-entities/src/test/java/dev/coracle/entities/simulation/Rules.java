@@ -78,10 +78,6 @@ record Rules(
                 run.hasSucceeded = end(run, account, seen);
             } else {
                 if (step.kind() == Step.Kind.CALL) {
-                    if (step.id() % 2 == 0) {
-                        // This message shares the skipped entry, and must still arrive.
-                        send(run, account, step.text(), next(run, Step.Kind.MESSAGE), true);
-                    }
                     send(run, account, step.text(), step.as(Step.Kind.MESSAGE), true);
                 }
                 run.hasSucceeded = true;

@@ -4,6 +4,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
@@ -110,13 +111,9 @@ final class Witness implements InvocationHandler {
         } else if (loads && isDamaged) {
             throw new IOException("the test has damaged this replica");
         } else if (name.equals("apply")
-                && Mail.lettersIn((ShardRequest) arguments[0]).stream()
-                        .anyMatch(letter -> letter.reason() == null
-                                && Mail.of(letter).step().bug()
-                                        > rules.release().fixedBugs())) {
-            if (arguments[0] instanceof ShardRequest.Letters) {
-                audit.saw("a bug in merged messages");
-            }
+                && arguments[0] instanceof Letter letter
+                && letter.reason() == null
+                && Mail.of(letter).step().bug() > rules.release().fixedBugs()) {
             // No rule can stop a replica, so this stands for a bug of the library.
             throw new SimulatedBugException();
         }

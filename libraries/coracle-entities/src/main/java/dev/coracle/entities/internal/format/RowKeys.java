@@ -127,8 +127,8 @@ public final class RowKeys {
         return of(PARKED, id.key(), id.number());
     }
 
-    public static byte[] inbox(long number) {
-        return with(all(INBOX), number);
+    public static byte[] inbox(long index) {
+        return with(all(INBOX), index);
     }
 
     public static byte[] indexed(byte kind, long timeMillis, long id) {

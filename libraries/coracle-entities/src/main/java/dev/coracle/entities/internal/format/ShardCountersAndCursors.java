@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * classes that are paused. Each batch of commands stores a new version of this record in the shard's metadata.
  *
  * @param lastId the last ID that was assigned to a newly created entity, a timer or other work
- * @param takenIndex the number in the row key of the last message that has left the inbox
+ * @param takenIndex the log index of the last message that has left the inbox
  * @param takenBytes the total size of the messages that have left the inbox. If an entity's messages are blocked behind
  *     a failed message, only the first {@link #LINE_PREFIX} of the blocked messages are included.
  * @param parked the number of timers and messages that are set aside because they failed or are paused

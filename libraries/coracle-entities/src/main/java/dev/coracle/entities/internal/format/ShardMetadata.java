@@ -11,22 +11,11 @@ import java.util.Objects;
  * @param receivedIndex the log index of the last received message
  * @param receivedBytes the total size of all messages ever received
  * @param received the number of messages ever received
- * @param merged how many of those have shared the log entry of an earlier message; always 0 below level 11
  */
 public record ShardMetadata(
-        long basis,
-        long receivedIndex,
-        long receivedBytes,
-        ShardCountersAndCursors progress,
-        long received,
-        long merged) {
+        long basis, long receivedIndex, long receivedBytes, ShardCountersAndCursors progress, long received) {
     public static final Codec<ShardMetadata> CODEC = Codec.records(ShardMetadata.class);
-    public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, ShardCountersAndCursors.NONE, 0, 0);
-
-    /** Returns the number in the row key of the last received message. */
-    public long lastMessageNumber() {
-        return receivedIndex + merged;
-    }
+    public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, ShardCountersAndCursors.NONE, 0);
 
     /**
      * Returns the total size in bytes of the messages in the inbox. This size determines the backpressure on senders.

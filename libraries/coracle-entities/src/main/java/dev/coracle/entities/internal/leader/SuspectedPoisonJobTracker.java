@@ -96,7 +96,7 @@ final class SuspectedPoisonJobTracker {
 
     private boolean isInherited(PendingTimerOrMessage job) {
         return switch (job.lane()) {
-            case INBOX -> job.id() <= inherited.lastMessageNumber();
+            case INBOX -> job.id() <= inherited.receivedIndex();
             // This queue holds messages that waited behind a failed or paused one. Assume that the previous leader may
             // have run any of them, unless the shard had received no message before this term.
             case LINES -> inherited.receivedIndex() > 0;

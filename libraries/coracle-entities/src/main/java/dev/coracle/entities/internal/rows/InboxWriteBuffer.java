@@ -48,8 +48,9 @@ public final class InboxWriteBuffer implements RowStore {
     }
 
     @Override
-    public void addMessages(List<Batch.Write> writes) {
-        writes.forEach(buffer::add);
+    public void addMessage(Batch.Write metadata, Batch.Write message) {
+        buffer.add(metadata);
+        buffer.add(message);
         if (buffer.bytes() > MAX_BYTES) {
             flush();
         }

@@ -8,8 +8,8 @@ public interface RowStore extends RowSource {
     /** Applies all row changes of one log entry. */
     void write(List<Batch.Write> writes);
 
-    /** Applies the changes of an entry that adds new rows to the inbox, and updates the metadata. */
-    default void addMessages(List<Batch.Write> writes) {
-        write(writes);
+    /** Applies the changes of an entry that adds a new row to the inbox. */
+    default void addMessage(Batch.Write metadata, Batch.Write message) {
+        write(List.of(metadata, message));
     }
 }

@@ -143,31 +143,18 @@ public final class ShardState {
                 "entry %d is not newer than the rows",
                 index);
         if (input instanceof Letter letter) {
-            receive(List.of(RowValueFormats.LETTER.encode(letter)), index);
-        } else if (input instanceof ShardRequest.Letters letters) {
-            receive(letters.rows(), index);
+            byte[] value = RowValueFormats.LETTER.encode(letter);
+            ShardMetadata next = new ShardMetadata(
+                    metadata.basis(),
+                    index,
+                    metadata.receivedBytes() + value.length,
+                    metadata.progress(),
+                    metadata.received() + 1);
+            rows.addMessage(rowOf(next), new Batch.Write(RowKeys.inbox(index), value));
+            metadata = next;
         } else {
             accept((Batch) input, index, effects);
         }
-    }
-
-    private void receive(List<byte[]> values, long index) {
-        List<Batch.Write> writes = new ArrayList<>(values.size() + 1);
-        long bytes = metadata.receivedBytes();
-        for (byte[] value : values) {
-            writes.add(new Batch.Write(RowKeys.inbox(index + metadata.merged() + writes.size()), value));
-            bytes += value.length;
-        }
-        ShardMetadata next = new ShardMetadata(
-                metadata.basis(),
-                index,
-                bytes,
-                metadata.progress(),
-                metadata.received() + values.size(),
-                metadata.merged() + values.size() - 1);
-        writes.add(rowOf(next));
-        rows.addMessages(writes);
-        metadata = next;
     }
 
     private void accept(Batch batch, long index, Effects<ShardRequest> effects) {
@@ -190,8 +177,7 @@ public final class ShardState {
                         metadata.receivedIndex(),
                         metadata.receivedBytes(),
                         batch.progress(),
-                        metadata.received(),
-                        metadata.merged()));
+                        metadata.received()));
         for (Batch.Write write : batch.writes()) {
             if (Arrays.equals(write.key(), SCHEMA_HISTORY)) {
                 long version = schemas.recorded().history.current();

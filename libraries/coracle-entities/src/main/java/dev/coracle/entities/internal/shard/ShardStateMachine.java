@@ -11,7 +11,6 @@ import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
-import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
@@ -52,13 +51,6 @@ public interface ShardStateMachine
                 message.reason());
         return message.commandFor(new Recipient<>(shards, shards, ShardRequest.CODEC, input -> 0, -1))
                 .flatMap(sent -> ((Letter) sent).returned(shards, reason));
-    }
-
-    @Override
-    default byte[] mergeMessages(List<byte[]> commands) {
-        return ShardRequest.CODEC.encode(new ShardRequest.Letters(commands.stream()
-                .map(command -> RowValueFormats.LETTER.encode((Letter) ShardRequest.CODEC.decode(command)))
-                .toList()));
     }
 
     @Override

@@ -18,7 +18,7 @@ public final class ShardMessageInbox {
     private static final int PAGE = 64;
 
     private final UncommittedRowOverlay rows;
-    private final long lastNumber;
+    private final long receivedIndex;
     private final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
     long takenIndex;
     long takenBytes;
@@ -26,18 +26,18 @@ public final class ShardMessageInbox {
 
     ShardMessageInbox(ShardMetadata metadata, UncommittedRowOverlay rows) {
         this.rows = rows;
-        lastNumber = metadata.lastMessageNumber();
+        receivedIndex = metadata.receivedIndex();
         takenIndex = metadata.progress().takenIndex();
         takenBytes = metadata.progress().takenBytes();
         taken = metadata.progress().counts().taken();
     }
 
     public ShardRowPage.@Nullable Item first() {
-        if (page.isEmpty() && takenIndex < lastNumber) {
+        if (page.isEmpty() && takenIndex < receivedIndex) {
             page.addAll(rows.source()
                     .list(
                             RowKeys.inbox(takenIndex + 1),
-                            RowKeys.inbox(lastNumber + 1),
+                            RowKeys.inbox(receivedIndex + 1),
                             false,
                             PAGE,
                             ShardRowPage.FULL_BYTES,
@@ -51,7 +51,7 @@ public final class ShardMessageInbox {
         ShardRowPage.Item first = page.removeFirst();
         Check.that(
                 Arrays.equals(first.row(), row),
-                "a message would overtake message %d",
+                "a message would overtake that of entry %d",
                 RowKeys.numberAt(first.row(), 1));
         rows.delete(row);
         taken++;

@@ -52,11 +52,11 @@ class BufferedInboxTest {
     private static Batch.Write metadata(long index) {
         return new Batch.Write(
                 RowKeys.head(),
-                ShardMetadata.CODEC.encode(new ShardMetadata(0, index, 0, ShardMetadata.NONE.progress(), index, 0)));
+                ShardMetadata.CODEC.encode(new ShardMetadata(0, index, 0, ShardMetadata.NONE.progress(), index)));
     }
 
     private static void receive(RowStore store, long index, int bytes) {
-        store.addMessages(List.of(metadata(index), new Batch.Write(RowKeys.inbox(index), new byte[bytes])));
+        store.addMessage(metadata(index), new Batch.Write(RowKeys.inbox(index), new byte[bytes]));
     }
 
     private static List<String> contents(RowSource source) {

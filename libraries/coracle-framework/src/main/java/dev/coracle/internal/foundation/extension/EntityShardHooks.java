@@ -1,7 +1,6 @@
 package dev.coracle.internal.foundation.extension;
 
 import dev.coracle.effects.Topic;
-import java.util.List;
 import java.util.concurrent.Executor;
 
 /** Lets an entity shard control its queries, handovers and the encoding of its events. Called from any thread. */
@@ -25,9 +24,6 @@ public interface EntityShardHooks {
 
     /** Lets tasks start again after a planned leadership transfer has failed. */
     void resumeTasks();
-
-    /** Returns one encoded command that has the effect of several checked messages. Requires level 11. */
-    byte[] mergeMessages(List<byte[]> commands);
 
     /**
      * Converts a stored event to the encoding of the codec with which it is published.

@@ -6,7 +6,6 @@ import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.foundation.extension.EntityShardHooks;
 import dev.coracle.internal.foundation.settings.CommandAppendPreconditions;
 import dev.coracle.internal.foundation.settings.CompatibilityVersion;
 import dev.coracle.internal.foundation.settings.MemberConfiguration;
@@ -69,8 +68,8 @@ public final class InterGroupMessageReceiver<C> {
     }
 
     /**
-     * Validates a batch of incoming messages with the application's codec and command check, and proposes their
-     * log entries.
+     * Validates a batch of incoming messages with the application's codec and command check, and proposes a log entry
+     * for each message.
      */
     void take(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
         // Look up the sender's last message that this group has applied. Acknowledging that message is safe even if
@@ -152,29 +151,23 @@ public final class InterGroupMessageReceiver<C> {
                     predecessor,
                     item.id(),
                     refusal,
-                    item.payload(),
-                    false));
+                    item.payload()));
             predecessor = item.id();
         }
-        List<EffectLogEntry.Receive> logged = settings.machine instanceof EntityShardHooks shard
-                        && proposals.isAtLevel11()
-                        && !state.hasRefusedMergedMessages
-                ? ReceivedMessageMerger.merge(entries, shard::mergeMessages)
-                : entries;
         Runnable accept = () -> {
             long term = proposals.node().term();
             receipts.await(
                     delivery,
                     deadlineNanos,
                     reply,
-                    endNanos -> propose(delivery, logged, addingNothing, term, endNanos, reply));
+                    endNanos -> propose(delivery, entries, addingNothing, term, endNanos, reply));
         };
         beginPolicy.beforeMessages(
                 needed, deadlineNanos, reply, () -> deletionFence.beforeMessages(deadlineNanos, reply, accept));
     }
 
     /**
-     * Proposes the log entries of a batch.
+     * Proposes a log entry for each message of a batch.
      *
      * @param term the term in which the batch was checked against the messages already received. That check is not
      *     valid in a later term, because another leader may have logged more messages.

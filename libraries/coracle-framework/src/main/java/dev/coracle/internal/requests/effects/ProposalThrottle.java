@@ -32,7 +32,7 @@ public final class ProposalThrottle {
      * The minimum memory that is assumed for each unapplied entry, even if recent entries have needed none. The memory
      * limit is divided by this value to cap the number of unapplied entries.
      */
-    static final long SURPRISE_BYTES = 16 << 10;
+    private static final long SURPRISE_BYTES = 16 << 10;
 
     private static final int MIN_WINDOW_OF_SMALL_ENTRIES = 32;
     private static final int FIRST_WINDOW = 4;

@@ -364,7 +364,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             isNext = receive.id().isAfter(last)
                     && !state.isClosed(millisOf(entry))
                     && (receive.predecessor() == null || last.equals(receive.predecessor()));
-            if (isNext && !receive.isMerged()) {
+            if (isNext) {
                 state.received.put(receive.sender(), receive.id());
             }
         }
@@ -372,8 +372,6 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             MessagePayload message = MessagePayload.decode(receive.message());
             if (message.isReturn()) {
                 takeReturn(entry, message, commands);
-            } else if (receive.isMerged()) {
-                applyMerged(entry, receive, message.body(), commands);
             } else if (!receive.refusal().isEmpty()) {
                 queueReturn(entry, receive.senderName(), message, receive.refusal());
             } else {
@@ -385,17 +383,6 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             }
         }
         return state.receiptFor(receive.sender());
-    }
-
-    private void applyMerged(EntryInfo entry, EffectLogEntry.Receive receive, byte[] command, Commands<R> commands) {
-        try {
-            commands.apply(entry, command);
-            synchronized (state) {
-                state.received.put(receive.sender(), receive.id());
-            }
-        } catch (CommandRefusedException e) {
-            state.hasRefusedMergedMessages = true;
-        }
     }
 
     /**

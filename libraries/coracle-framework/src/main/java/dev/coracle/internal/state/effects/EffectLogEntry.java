@@ -139,8 +139,6 @@ public sealed interface EffectLogEntry {
      *
      * @param predecessor the sender's previous message; null if this message may follow any earlier one
      * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
-     * @param isMerged whether the command stands for all of the sender's messages up to {@code id}. If that command is
-     *     refused or skipped, none of them counts as received. Such an entry has its own type, which requires level 11
      */
     // Array components are harmless in this record, because equals() is never called.
     @SuppressWarnings("ArrayRecordComponent")
@@ -151,25 +149,11 @@ public sealed interface EffectLogEntry {
             @Nullable EffectId predecessor,
             EffectId id,
             String refusal,
-            byte[] message,
-            boolean isMerged)
+            byte[] message)
             implements EffectLogEntry {
-        private static final int TYPE = 6;
-        private static final int MERGED_TYPE = 25;
-
-        /** Returns an entry whose command stands for this message and the following ones, up to {@code last}. */
-        public Receive mergedUpTo(EffectId last, byte[] command) {
-            byte[] payload = new MessagePayload(-1, 0, MessagePayload.typeOf(message), command).encode();
-            return new Receive(mark, sender, senderName, predecessor, last, "", payload, true);
-        }
-
         @Override
         public byte[] encode() {
-            ByteWriter out = start(isMerged ? MERGED_TYPE : TYPE)
-                    .int64(mark)
-                    .int64(sender)
-                    .text(senderName)
-                    .bool(predecessor != null);
+            ByteWriter out = start(6).int64(mark).int64(sender).text(senderName).bool(predecessor != null);
             if (predecessor != null) {
                 PendingEffect.writeId(predecessor, out);
             }
@@ -178,8 +162,7 @@ public sealed interface EffectLogEntry {
 
         @Override
         public String toString() {
-            return (isMerged ? "messages up to " : "message ") + id + " from " + senderName
-                    + (refusal.isEmpty() ? "" : ", refused: " + refusal);
+            return "message " + id + " from " + senderName + (refusal.isEmpty() ? "" : ", refused: " + refusal);
         }
     }
 
@@ -400,7 +383,7 @@ public sealed interface EffectLogEntry {
             case 3 -> new Fire();
             case 4 -> new Acknowledge(in.int64("mark"), readIds(in));
             case 5 -> new Resolve(in.text("recipient"), in.int32("shards"));
-            case Receive.TYPE, Receive.MERGED_TYPE ->
+            case 6 ->
                 new Receive(
                         in.int64("mark"),
                         in.int64("sender"),
@@ -408,8 +391,7 @@ public sealed interface EffectLogEntry {
                         in.bool("hasPredecessor") ? PendingEffect.readId(in) : null,
                         PendingEffect.readId(in),
                         in.text("refusal"),
-                        in.rest(),
-                        type == Receive.MERGED_TYPE);
+                        in.rest());
             case 7 -> new Release(in.int64("cluster"));
             case 8 -> new AcceptGap(in.text("group"));
             case 9 -> new Bind(in.text("recipient"), in.int32("shards"), RecipientNameBinding.read(in));

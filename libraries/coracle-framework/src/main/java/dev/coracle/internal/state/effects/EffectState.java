@@ -140,12 +140,6 @@ public final class EffectState {
      */
     final NavigableMap<Long, EffectId> received = new TreeMap<>();
 
-    /**
-     * Whether this member has refused or skipped an entry with several messages since its start. It then logs each
-     * message separately, so that an operator can skip just one. Not replicated.
-     */
-    public volatile boolean hasRefusedMergedMessages;
-
     long returned;
 
     /**

@@ -24,7 +24,6 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -42,8 +41,7 @@ class EffectFormatsTest {
             new EffectLogEntry.Fire(),
             new EffectLogEntry.Acknowledge(4, Map.of(OutboxQueueId.ofTopic("t"), ID)),
             new EffectLogEntry.Resolve("a", 16),
-            new EffectLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE, false),
-            new EffectLogEntry.Receive(4, -5, "a/1", ID, ID, "", MESSAGE, true),
+            new EffectLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
             new EffectLogEntry.Release(9),
             new EffectLogEntry.AcceptGap("b"),
             new EffectLogEntry.StartRecording(),
@@ -99,19 +97,6 @@ class EffectFormatsTest {
             state.timers.put(new PendingEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
         }
         return state;
-    }
-
-    @Test
-    void theEntryOfMergedMessagesIsFixed() throws MalformedException {
-        byte[] data = HexFormat.of()
-                .parseHex("04190000000000000004fffffffffffffffb00000003612f3101"
-                        + "0000000000000003000000000000004600000001" + "0000000000000003000000000000004800000002"
-                        + "00000000ffffffffffffffff00000000000000047479706509");
-        var first = new EffectLogEntry.Receive(4, -5, "a/1", ID, new EffectId(3, 71, 0), "", MESSAGE, false);
-        assertThat(first.mergedUpTo(new EffectId(3, 72, 2), new byte[] {9}).encode())
-                .isEqualTo(data);
-        assertThat(EffectLogEntry.decode(data)).hasToString("messages up to " + new EffectId(3, 72, 2) + " from a/1");
-        assertThat(EntryEnvelope.RequireVersion.in(data).level()).isEqualTo(11);
     }
 
     @Test

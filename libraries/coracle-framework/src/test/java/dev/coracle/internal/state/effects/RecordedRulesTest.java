@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
-import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
@@ -39,7 +38,6 @@ class RecordedRulesTest {
         final EffectEntryApplier<String, Long> rules;
         long index;
         long nowMillis = 1000;
-        boolean skips;
 
         Member(int version, int factor, ChecksumVerificationProgressFile store) {
             machine = new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
@@ -85,9 +83,6 @@ class RecordedRulesTest {
         @Override
         public Long apply(EntryInfo entry, byte[] command) {
             rules.beforeCommand(entry);
-            if (skips) {
-                throw new CommandRefusedException("skipped");
-            }
             return rules.run(machine, Codec.utf8().decode(command), entry);
         }
 
@@ -228,27 +223,6 @@ class RecordedRulesTest {
     }
 
     @Test
-    void skippedMergedMessagesAreNeitherReceivedNorReturned() {
-        Member member = new Member(0, 1);
-        EffectId last = new EffectId(1, 1, 2);
-        byte[] payload = new MessagePayload(-1, 0, "type", Codec.utf8().encode("first")).encode();
-        var first = new EffectLogEntry.Receive(0, 7, "b", EffectId.NONE, new EffectId(1, 1, 0), "", payload, false);
-        var all = first.mergedUpTo(last, Codec.utf8().encode("all"));
-        member.skips = true;
-        assertThat(member.log(all)).isEqualTo(new DeliveryReceipt(EffectId.NONE, 0));
-        assertThat(member.rules.state().hasRefusedMergedMessages).isTrue();
-        assertThat(member.rules.state().pending()).isEmpty();
-        member.skips = false;
-        member.log(first);
-        assertThat(member.log(all)).as("a part has been received").isEqualTo(new DeliveryReceipt(first.id(), 0));
-        var rest = new EffectLogEntry.Receive(0, 7, "b", first.id(), new EffectId(1, 1, 1), "", payload, false)
-                .mergedUpTo(last, Codec.utf8().encode("rest"));
-        member.log(rest);
-        assertThat(member.log(rest)).isEqualTo(new DeliveryReceipt(last, 0));
-        assertThat(member.fired).containsExactly("first", "rest");
-    }
-
-    @Test
     void aClosedGroupAppliesNothingAndKeepsNoRefusal() {
         Member member = new Member(0, 1).command("a 100");
         var keyed = new EffectLogEntry.Keyed(9000, new byte[] {1}, Codec.utf8().encode("keyed"));
@@ -259,8 +233,7 @@ class RecordedRulesTest {
                 EffectId.NONE,
                 new EffectId(1, 1, 0),
                 "",
-                new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode(),
-                false);
+                new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode());
         List<EffectLogEntry> entries = List.of(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
         member.log(new EffectLogEntry.CloseGroup(2000, 9));
         entries.forEach(member::log);
