@@ -42,13 +42,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives one shard step by step through orders of events that the simulation rarely produces. By default, attempts fail. */
 class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Environment {
@@ -276,60 +273,29 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         assertThat(started()).containsExactly("ann");
     }
 
+    /** Other tasks finish before the fatal one starts, and while a new leader would repeat it. */
     @Test
-    void aResultRunsInTheBatchOfItsOutcomeUnlessItMayHaveToBeBlamed() {
-        services.add(CHARGE, (cents, attempt) -> cents == 0 ? new Pay(-1) : new Booking.Note("paid"));
-        for (int i = 0; i < 600; i++) {
-            assertThat(storesResult(pay("first" + i, 1))).isTrue();
-        }
-        Batch batch = pay("ann", 1);
-        assertThat(batch.writes().stream().map(write -> (char) write.key()[0])).containsExactly('Q', 'r', 's');
-        assertThat(admin.inspect("ann").join().state().orElseThrow()).contains("paid");
-        assertThat(shard.storedWork().timers()).isZero();
-
-        assertThat(storesResult(pay("bob", 0))).isTrue();
-        assertThat(parked()).extracting(ParkedWork::key, ParkedWork::attempts).containsExactly(tuple("bob", 1));
-
-        admin.pause("Note").join();
-        assertThat(storesResult(pay("eve", 1))).isTrue();
-        assertThat(admin.inspect("eve").join().state().orElseThrow()).doesNotContain("paid");
-        admin.resume("Note").join();
-        assertThat(admin.inspect("eve").join().state().orElseThrow()).contains("paid");
-
-        bookings.of("joe").call(new Pay(1)).join();
-        assertThat(changeLeader()).containsExactly("joe");
-        assertThat(storesResult(finishAttempt())).isTrue();
-    }
-
-    /** A leader's first 600 results are stored, and later ones leave no trace if they hang. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 600})
-    void aResultThatHangsLeadersSparesTheLastOfThreeReplicas(int earlierTasks) {
+    void aResultThatHangsLeadersSparesTheLastOfThreeReplicas() {
         services.add(CHARGE, (cents, attempt) -> new Booking.Note("paid"));
-        IntStream.range(0, earlierTasks).forEach(i -> pay("first" + i, 1));
+        finishTasks("earlier");
         bookings.of("ann").call(new Pay(1)).join();
-        hangOnEachResult();
+        attempts.remove(0).run();
+        hangOnEachCommand();
+        if (!attempts.isEmpty()) {
+            Runnable repeated = attempts.remove(0);
+            finishTasks("later");
+            repeated.run();
+            hangOnEachCommand();
+        }
         assertThat(hungReplicas).isEqualTo(2);
         assertThat(parked())
                 .extracting(ParkedWork::key, ParkedWork::endedLeaders)
                 .containsExactly(tuple("ann", 1));
     }
 
-    @Test
-    void theLastReplicaIsSparedIfNoMarkNamesTheResultsThatHungTheOthers() {
-        services.add(CHARGE, (cents, attempt) -> new Booking.Note("paid"));
-        bookings.of("ann").call(new Pay(1)).join();
-        hungReplicas = 2;
-        changeLeader();
-        hangOnEachResult();
-        assertThat(hungReplicas).isEqualTo(2);
-    }
-
-    /** Runs all attempts, and replaces each leader whose batch has run a command. */
-    private void hangOnEachResult() {
+    /** Replaces each leader whose batch has run a command. */
+    private void hangOnEachCommand() {
         for (int turn = 0; turn < 20 && hungReplicas < 3; turn++) {
-            attempts.forEach(Runnable::run);
-            attempts.clear();
             Batch batch = (Batch) decide().orElse(null);
             if (batch != null && batch.writes().stream().anyMatch(write -> write.key()[0] == RowKeys.STATE)) {
                 hungReplicas++;
@@ -340,24 +306,12 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         }
     }
 
-    private Batch pay(String key, long cents) {
-        bookings.of(key).call(new Pay(cents)).join();
-        return finishAttempt();
-    }
-
-    /** Returns the batch with the outcome of the only attempt. */
-    private Batch finishAttempt() {
-        attempts.remove(0).run();
-        Batch batch = (Batch) decide().orElseThrow();
-        shard.apply(batch, log);
-        settle();
-        return batch;
-    }
-
-    private static boolean storesResult(Batch batch) {
-        return batch.writes().stream()
-                .anyMatch(write ->
-                        write.key()[0] == RowKeys.OWNED && RowKeys.isTimer(write.key()) && write.value() != null);
+    private void finishTasks(String prefix) {
+        for (int i = 0; i < 600; i++) {
+            bookings.of(prefix + i).call(new Pay(1)).join();
+            attempts.remove(0).run();
+            settle();
+        }
     }
 
     /** Released bytes must stay readable. */

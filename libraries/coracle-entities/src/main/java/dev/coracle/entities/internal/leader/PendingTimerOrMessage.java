@@ -6,7 +6,6 @@ import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.entities.internal.format.StoredTask;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -60,11 +59,6 @@ record PendingTimerOrMessage(
 
     String commandClass() {
         return new SchemaTaggedValue(command).className();
-    }
-
-    /** Returns true if this job runs the command that a task has returned, and is not parked. */
-    boolean isNewResult() {
-        return lane() == Lane.TIMERS && RowKeys.nameOfTimer(row).startsWith(StoredTask.resultTimer(""));
     }
 
     /** Returns true if this job had failed or was paused, and an operator has requested that it run again. */

@@ -78,9 +78,6 @@ final class RunningTaskAttempt<S, I> implements Runnable {
     /** Whether the start must be committed before the handler is called. Used only on the applier thread. */
     boolean recordsStart;
 
-    /** Whether the returned command may run before the outcome is committed. Used only on the applier thread. */
-    boolean mayRunResultAtOnce;
-
     volatile boolean hasStarted;
 
     /** Set by {@link #start}, and used only on the applier thread. */

@@ -122,13 +122,7 @@ public final class ShardBatchBuilder {
                     new TimerAndMessageRunner(turn, batch, queue, handlers, suspects, paused, cursors, dropped);
             if (jobs.resolveMark()) {
                 sources.clear();
-            } else if (addJobs(jobs, sources)) {
-                sources.set(sources.indexOf(outcomes), () -> {
-                    boolean hasMore = outcomes.getAsBoolean();
-                    jobs.runNewResult();
-                    return hasMore;
-                });
-            } else {
+            } else if (!addJobs(jobs, sources)) {
                 wakeMillis = batch.nowMillis + HOLD_MILLIS;
             }
         } else {

@@ -310,9 +310,6 @@ public final class ShardTaskRunner {
                     attempt.recordsStart = true;
                     unwritten.add(attempt);
                 } else {
-                    // A command that crashes leaders can be blamed only if its timer is stored. So a leader stores
-                    // those of inherited tasks, and of its first own ones.
-                    attempt.mayRunResultAtOnce = task.id() > inheritedId && queue.starts > type.concurrency();
                     wakeIn(type.timeout().toMillis(), batch);
                     attempt.start();
                 }

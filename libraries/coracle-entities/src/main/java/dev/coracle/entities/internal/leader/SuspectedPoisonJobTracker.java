@@ -57,7 +57,7 @@ final class SuspectedPoisonJobTracker {
         this.inherited = inherited;
         beginMillis = nowMillis;
         awaitsMajority =
-                inherited.progress().mark() != null || inherited.progress().parked() > 0 || inheritsTasks();
+                inherited.progress().mark() != null || inherited.progress().parked() > 0;
     }
 
     /**
@@ -101,14 +101,8 @@ final class SuspectedPoisonJobTracker {
             // have run any of them, unless the shard had received no message before this term.
             case LINES -> inherited.receivedIndex() > 0;
             case TIMERS, RETRIES, PAUSED ->
-                (job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS)
-                        || (inheritsTasks() && job.isNewResult());
+                job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;
         };
-    }
-
-    /** A result that ends its leader in the batch of its outcome leaves no timer, but only the unfinished task. */
-    private boolean inheritsTasks() {
-        return !inherited.progress().tasks().isEmpty();
     }
 
     void onReturned(PendingTimerOrMessage job, boolean isFinished) {

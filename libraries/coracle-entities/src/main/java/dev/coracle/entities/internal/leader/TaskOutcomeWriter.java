@@ -74,7 +74,7 @@ final class TaskOutcomeWriter {
                     group,
                     suspended.reason());
         } else if (outcome.failure() == null) {
-            finish(attempt, task, outcome.command(), batch);
+            finish(attempt.row, task, outcome.command(), batch);
         } else if (outcome.kind() == Kind.TOO_LARGE
                 || (outcome.kind() == Kind.FAILED
                         && (task.countedFailures() + 1 >= attempt.type.maxAttempts()
@@ -132,19 +132,17 @@ final class TaskOutcomeWriter {
         if (fallback == null) {
             batch.tasks.put(attempt.row, task.withAttempts(StoredTask.GIVEN_UP, task.countedFailures() + 1, reason));
         } else {
-            finish(attempt, task, fallback, batch);
+            finish(attempt.row, task, fallback, batch);
         }
     }
 
-    private static void finish(
-            RunningTaskAttempt<?, ?> attempt, StoredTask task, byte @Nullable [] command, UncommittedBatchState batch) {
-        byte[] row = attempt.row;
+    private static void finish(byte[] row, StoredTask task, byte @Nullable [] command, UncommittedBatchState batch) {
         batch.tasks.remove(row);
         if (command != null) {
             byte[] cause = batch.storesCauses ? WorkCause.forOutcome(task) : null;
-            byte[] timer = RowKeys.resultTimerOf(row);
-            batch.timers.put(timer, new RowValueFormats.Timer(batch.nowMillis, batch.nextId(), command, cause));
-            batch.newResult = attempt.mayRunResultAtOnce ? timer : null;
+            batch.timers.put(
+                    RowKeys.resultTimerOf(row),
+                    new RowValueFormats.Timer(batch.nowMillis, batch.nextId(), command, cause));
         }
     }
 

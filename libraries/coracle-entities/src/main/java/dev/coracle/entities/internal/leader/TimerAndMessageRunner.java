@@ -126,15 +126,6 @@ record TimerAndMessageRunner(
         return true;
     }
 
-    /** Runs the batch's {@linkplain UncommittedBatchState#newResult new result}, which then need not be stored. */
-    void runNewResult() {
-        PendingTimerOrMessage job = batch.newResult == null ? null : jobs.at(batch.newResult);
-        batch.newResult = null;
-        if (job != null && !paused.includes(job) && maybeRun(job) == Outcome.FINISHED) {
-            batch.timers.omitIfRemoved(job.row(), Objects.requireNonNull(job.timer()));
-        }
-    }
-
     /**
      * Runs a timer or message, or skips it if it cannot run now. Returns false if it can be neither run nor skipped,
      * and so blocks its queue.

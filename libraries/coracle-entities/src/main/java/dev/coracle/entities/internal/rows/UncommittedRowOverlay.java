@@ -67,7 +67,7 @@ public final class UncommittedRowOverlay implements RowSource {
     }
 
     /** Forgets the change of a row, and returns whether there was one. */
-    public boolean discard(byte[] key) {
+    boolean discard(byte[] key) {
         Batch.Write removed = writes.remove(key);
         bytes -= removed == null ? 0 : bytesOf(removed);
         return removed != null;

@@ -51,14 +51,6 @@ public final class EntityTimerStore {
         }
     }
 
-    /** If the batch has added a timer and removed it again, drops both changes. */
-    public void omitIfRemoved(byte[] row, RowValueFormats.Timer timer) {
-        if (rows.hasDeleted(row) && rows.source().get(row) == null) {
-            rows.discard(row);
-            rows.discard(RowKeys.indexed(RowKeys.TIMERS, timer.timeMillis(), timer.id()));
-        }
-    }
-
     /**
      * Returns whether the entity that scheduled a timer still exists. A new entity with the same key does not count.
      */

@@ -34,10 +34,6 @@ public final class UncommittedBatchState {
     public final boolean storesCauses;
     public ShardCountersAndCursors.@Nullable Mark mark;
     public ShardFence fence;
-
-    /** The row of the timer that was just added for a task's outcome, if it may run in this batch; otherwise null. */
-    public byte @Nullable [] newResult;
-
     public final List<ShardCountersAndCursors.Suspicion> suspicions;
     public final DueTimeIndex timerIndex;
     public final DueTimeIndex retryIndex;
