@@ -41,6 +41,7 @@ final class SqliteImport {
         }
         try (Connection database = DriverManager.getConnection("jdbc:sqlite:" + copy)) {
             checkSchema(database, copy.resolveSibling("schema.sqlite"));
+            dropStatistics(database);
             List<String> checks = new ArrayList<>(CHECKS);
             checks.addAll(column(database, ROW_ID_CHECKS));
             if (!column(database, "SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'")
@@ -65,6 +66,18 @@ final class SqliteImport {
             writer.apply(schema, EntryInfo.of(0, null));
         }
         Files.delete(scratch);
+    }
+
+    /**
+     * Drops the results of ANALYZE. After a schema change, SQLite reads them again only on a member that restarts. That
+     * member would then choose other query plans, and so insert rows in another order.
+     */
+    private static void dropStatistics(Connection database) throws SQLException {
+        try (var statement = database.createStatement()) {
+            for (int version = 1; version <= 4; version++) {
+                statement.execute("DROP TABLE IF EXISTS sqlite_stat" + version);
+            }
+        }
     }
 
     private static List<String> column(Connection database, String query) throws SQLException {

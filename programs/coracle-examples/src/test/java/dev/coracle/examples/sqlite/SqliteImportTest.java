@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -90,6 +91,30 @@ class SqliteImportTest {
                             .rows())
                     .containsExactly(List.of(Optional.of("oar,sail")));
         }
+    }
+
+    @Test
+    void aRestartDoesNotChangeTheOrderOfRowsInAnAnalyzedDatabase() throws Exception {
+        create("""
+                CREATE TABLE users(name, city); CREATE INDEX by_city ON users(city);
+                CREATE TABLE plans(title); CREATE TABLE offers(name, title);
+                INSERT INTO users(name) VALUES ('a'), ('b'), ('c');
+                INSERT INTO plans VALUES (1), (2), (3), (4), (5), (6), (7), (8), (9);
+                ANALYZE""").close();
+        List<List<String>> offers = new ArrayList<>();
+        for (boolean restarts : new boolean[] {false, true}) {
+            Path directory = Files.createDirectory(root.resolve("restarts-" + restarts));
+            new SqliteStateMachine().copyForImport(root.resolve("shop.db"), directory);
+            try (TestDatabase database = new TestDatabase(directory)) {
+                database.execute("DROP INDEX by_city");
+                if (restarts) {
+                    database.restore();
+                }
+                database.execute("INSERT INTO offers SELECT name, title FROM users, plans");
+                offers.add(database.column("SELECT name || title FROM offers ORDER BY rowid"));
+            }
+        }
+        assertThat(offers.get(0)).hasSize(27).isEqualTo(offers.get(1));
     }
 
     @ParameterizedTest
