@@ -1,11 +1,13 @@
 package dev.coracle.rocksdb;
 
 import dev.coracle.node.storage.Directories;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,7 +19,9 @@ final class RocksDbImportCheck {
             + Pattern.quote(Directories.LOST_AND_FOUND));
     private static final Pattern LOG = Pattern.compile("(\\d+)\\.log");
     private static final Pattern MANIFEST = Pattern.compile("MANIFEST-(\\d+)");
+    private static final Pattern OPTIONS = Pattern.compile("OPTIONS-(\\d+)");
     private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^ *wal_dir=(.+)$");
+    private static final Pattern MERGE_OPERATOR = Pattern.compile("(?m)^ *merge_operator=(?!nullptr$)(.+)$");
 
     private RocksDbImportCheck() {}
 
@@ -41,22 +45,58 @@ final class RocksDbImportCheck {
                     .sorted()
                     .toList();
         }
-        // Opening a database creates a write-ahead log, and then a manifest with the next number. An older log may
-        // remain from the time before the logs were moved to another directory.
-        boolean hasLog = highestNumber(names, LOG) >= highestNumber(names, MANIFEST) - 1;
         for (String name : names) {
             if (!OWN_FILE.matcher(name).matches()) {
                 throw new IOException(name + " is no file of RocksDB, and would be lost. Move it away");
             }
-            if (!hasLog && name.startsWith("OPTIONS-")) {
-                Matcher wal =
-                        WAL_DIRECTORY.matcher(Files.readString(source.resolve(name), StandardCharsets.ISO_8859_1));
-                if (wal.find()) {
-                    throw new IOException("its write-ahead log is in " + wal.group(1)
-                            + ". Copy the database and the .log files into one directory, and import that. If this"
-                            + " directory already has them all, import a copy without the OPTIONS files");
-                }
-            }
+        }
+        long newest = highestNumber(names, OPTIONS);
+        if (newest >= 0) {
+            Path file = source.resolve(String.format(Locale.ROOT, "OPTIONS-%06d", newest));
+            String options = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+            requireLogs(source, names, options);
+            requireOneMergeOperator(options);
+        }
+    }
+
+    /** RocksDB does not miss a write-ahead log, and opens the database without its latest changes. */
+    private static void requireLogs(Path source, List<String> names, String options) throws IOException {
+        Matcher directory = WAL_DIRECTORY.matcher(options);
+        if (directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {
+            throw new IOException("its write-ahead log is in " + directory.group(1)
+                    + ". Copy the database and all .log files into one directory, and import that. If this"
+                    + " directory already has them all, import a copy without the OPTIONS files");
+        }
+        // A checkpoint has no IDENTITY file, and needs no log.
+        if (names.contains("IDENTITY") && highestNumber(names, LOG) < 0) {
+            throw new IOException("its write-ahead log is missing. Copy the .log files too. If all column families"
+                    + " were flushed, import a copy without the OPTIONS files");
+        }
+    }
+
+    private static boolean hasLogsOf(File directory, Path source, List<String> names) {
+        File[] logs = directory.listFiles((parent, name) -> LOG.matcher(name).matches());
+        if (logs == null || logs.length == 0) {
+            // The source comes from another machine, or the logs were moved. Opening a database creates a log, and
+            // then a manifest with the next number. An older log may remain from the time before it had that directory.
+            return highestNumber(names, LOG) >= highestNumber(names, MANIFEST) - 1;
+        }
+        return Stream.of(logs)
+                .allMatch(log -> source.resolve(log.getName()).toFile().length() == log.length());
+    }
+
+    /** RocksDB does not check merge operators, and would combine a family's operands with the wrong one. */
+    private static void requireOneMergeOperator(String options) throws IOException {
+        List<String> operators = MERGE_OPERATOR
+                .matcher(options)
+                .results()
+                .map(operator -> operator.group(1))
+                .distinct()
+                .toList();
+        if (operators.size() > 1) {
+            throw new IOException("its column families have the merge operators " + operators
+                    + ", but a state machine has only one. Rewrite the merged values with put, and then import a copy"
+                    + " without the OPTIONS files");
         }
     }
 }

@@ -110,7 +110,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /**
      * Customizes the RocksDB options. Called each time before the database is opened. They apply to all column
-     * families. All files must stay in the database's directory.
+     * families.
      *
      * <p>All members must read the same data, regardless of their clocks and of when they flush or compact. Some
      * options are therefore restricted:
@@ -118,7 +118,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * <ul>
      *   <li>With a prefix extractor, iterators still see all keys, unless their {@code ReadOptions} ask for one prefix.
      *   <li>In-place updates and best-efforts recovery are always disabled, and paranoid checks are always enabled.
-     *   <li>A separate directory for the write-ahead log is ignored.
+     *   <li>Separate directories for tables or the write-ahead log are ignored, and so is the log's recovery mode.
      *   <li>The format version of block-based tables is at most 6, which every supported RocksDB reads.
      *   <li>A custom comparator turns off the default Bloom filter. Combine a custom comparator with a filter or with
      *       blob files only if keys that compare as equal also have equal bytes.

@@ -61,15 +61,14 @@ final class StateMachineDatabaseOptions extends Options {
                 .setWriteBufferSize(16 * MIB)
                 .setArenaBlockSize(Math.max(BLOCK_BYTES / families, 4 << 10))
                 .setWriteBufferManager(memory.buffers)
+                // The first read after each deleteRange sorts all of the write buffer's ranges again, so keep them few.
+                .setMemtableMaxRangeDeletions(500)
                 // Limit the open files and skip the statistics update, so that opening the database does not read every
                 // SST file.
                 .setMaxOpenFiles(512)
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setAllowFAllocate(false)
-                // Only an imported database has a write-ahead log. RocksDB's default would drop all that follows
-                // damage.
-                .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 // Keep the manifest small, since every checkpoint copies it.
                 .setMaxManifestFileSize(MIB)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
@@ -105,8 +104,11 @@ final class StateMachineDatabaseOptions extends Options {
         // Disable best-efforts recovery, because it would open a checkpoint with a missing file as an older state
         // instead of failing.
         setBestEffortsRecovery(false).setParanoidChecks(true);
-        // RocksDB would otherwise ignore the write-ahead log of an imported database.
-        setWalDir("");
+        // Options that were copied from an old application name the directories of its database. RocksDB would
+        // delete the tables in them as obsolete, and would ignore the write-ahead log of an import.
+        setWalDir("").setDbPaths(List.of()).setCfPaths(List.of());
+        // Only an imported database has a write-ahead log. RocksDB's default would drop all that follows damage.
+        setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
         if (comparator != null && tableFormatConfig() == tables) {
             // Remove the Bloom filter if there is a custom comparator. The comparator may treat keys with different
             // bytes as equal, and the filter would then wrongly report such a key as absent.

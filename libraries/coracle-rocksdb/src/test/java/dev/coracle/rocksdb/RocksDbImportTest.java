@@ -39,9 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.DbPath;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.WALRecoveryMode;
 
 @Tag("slow")
 @Timeout(180)
@@ -92,6 +95,7 @@ class RocksDbImportTest {
     private Path root;
 
     private Path backup;
+    private UnaryOperator<Options> configure = options -> options;
 
     @BeforeEach
     void loadLibrary() throws Exception {
@@ -114,7 +118,21 @@ class RocksDbImportTest {
     }
 
     private void importState() throws IOException {
-        Raft.builder(new Names(), Codec.utf8(), Codec.int64()).importState(source, backup);
+        Names names = new Names() {
+            @Override
+            protected void configure(Options options) {
+                var unused = configure.apply(options);
+            }
+        };
+        Raft.builder(names, Codec.utf8(), Codec.int64()).importState(source, backup);
+    }
+
+    private static Path fileIn(Path directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().endsWith(suffix))
+                    .findFirst()
+                    .orElseThrow();
+        }
     }
 
     private void assertRefused(String reason) {
@@ -289,25 +307,60 @@ class RocksDbImportTest {
 
     @Test
     void theOldOptionsCannotHideTheCopiedWriteAheadLog() throws Exception {
-        class WithOldOptions extends Names {
-            @Override
-            protected void configure(Options options) {
-                options.setWalDir(root.resolve("wal").toString());
-            }
-        }
         writeSource(options -> options);
-        Raft.builder(new WithOldOptions(), Codec.utf8(), Codec.int64()).importState(source, backup);
+        configure = options -> options.setWalDir(root.resolve("wal").toString());
+        importState();
         assertRestoredRows(ROWS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOldOptionsCannotDeleteTheTablesOfTheSource(boolean ofFamily) throws Exception {
+        List<DbPath> paths = List.of(new DbPath(source, Long.MAX_VALUE));
+        configure = options -> ofFamily ? options.setCfPaths(paths) : options.setDbPaths(paths);
+        writeSource(configure);
+        var before = sourceFiles();
+        importState();
+
+        assertThat(sourceFiles()).isEqualTo(before);
+        assertRestoredRows(ROWS);
+    }
+
+    @Test
+    void aMissingOrIncompleteCopyOfTheWriteAheadLogIsRefused() throws Exception {
+        writeSource(options -> options);
+        Files.delete(fileIn(source, ".log"));
+        assertRefused("its write-ahead log is missing");
+
+        Path wal = root.resolve("wal");
+        try (Options options = new Options().setWalDir(wal.toString());
+                RocksDB db = RocksDB.open(options, source.toString())) {
+            db.put(bytes("copied"), new byte[0]);
+            Path log = fileIn(wal, ".log");
+            Files.copy(log, source.resolve(log.getFileName()));
+            db.put(bytes("not copied"), new byte[0]);
+        }
+        assertRefused("its write-ahead log is in " + wal);
+    }
+
+    @Test
+    void familiesWithDifferentMergeOperatorsAreRefused() throws Exception {
+        writeSource(options -> options);
+        try (var sums = new ColumnFamilyOptions().setMergeOperatorName("uint64add");
+                var lists = new ColumnFamilyOptions().setMergeOperatorName("stringappend");
+                RocksDB db = RocksDB.open(source.toString())) {
+            db.createColumnFamily(new ColumnFamilyDescriptor(bytes("sums"), sums));
+            db.createColumnFamily(new ColumnFamilyDescriptor(bytes("lists"), lists));
+        }
+        assertRefused("merge operators");
     }
 
     @Test
     void damageInTheWriteAheadLogOrATableIsRefused() throws Exception {
         writeSource(options -> options);
+        configure = options -> options.setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery);
         for (String suffix : new String[] {".log", ".sst"}) {
-            Path file = sourceFiles().keySet().stream()
-                    .filter(path -> path.toString().endsWith(suffix))
-                    .findFirst()
-                    .orElseThrow();
+            Path file = fileIn(source, suffix);
             byte[] intact = Files.readAllBytes(file);
             byte[] damaged = intact.clone();
             damaged[damaged.length / 2] ^= 1;

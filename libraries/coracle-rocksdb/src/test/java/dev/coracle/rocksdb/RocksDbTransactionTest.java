@@ -131,6 +131,17 @@ class RocksDbTransactionTest {
     }
 
     @Test
+    void deletedRangesDoNotAccumulateInTheWriteBuffer() throws Exception {
+        for (int i = 0; i < 1_200; i++) {
+            byte[] first = bytes(i + "a");
+            byte[] end = bytes(i + "b");
+            table.inTransaction(transaction -> transaction.deleteRange(first, end));
+        }
+        assertThat(table.db().getLongProperty("rocksdb.num-entries-active-mem-table"))
+                .isLessThan(600);
+    }
+
+    @Test
     void theCallerMayReuseItsArrays() {
         table.inTransaction(transaction -> {
             byte[] buffer = bytes("x");

@@ -43,6 +43,8 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     protected void configure(Options options) {
         // Add a Bloom filter to RocksDB's memtable, because most lookups of idempotency keys and timers find nothing.
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
+        // Leave flushes to RocksRangeScanner, whose range deletions work only in a newer write buffer.
+        options.setMemtableMaxRangeDeletions(0);
         // Make RocksDB compact files that contain many tombstones. A follower does not scan its rows, so its first scan
         // after becoming leader would otherwise be slow.
         try (var compactor = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(50_000, 25_000, 0)) {
