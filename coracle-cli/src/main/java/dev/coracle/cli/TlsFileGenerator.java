@@ -1,6 +1,8 @@
 package dev.coracle.cli;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +31,7 @@ final class TlsFileGenerator {
     private static final String LABEL = "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?";
     private static final Pattern HOST_NAME = Pattern.compile("(\\*\\.)?" + LABEL + "(\\." + LABEL + ")*");
 
-    /** The form of an IPv4 or IPv6 address. keytool checks its value. */
+    /** The form of an IPv4 or IPv6 address, whose value may still be invalid. */
     private static final Pattern IP_ADDRESS = Pattern.compile("(\\d+\\.){3}\\d+|(\\p{XDigit}*:){2,}[\\p{XDigit}.]*");
 
     private TlsFileGenerator() {}
@@ -59,13 +61,22 @@ final class TlsFileGenerator {
     }
 
     private static String alternativeName(String host) {
-        if (IP_ADDRESS.matcher(host).matches()) {
-            return "ip:" + host;
-        } else if (HOST_NAME.matcher(host).matches()) {
-            return "dns:" + host;
+        boolean isIp = IP_ADDRESS.matcher(host).matches();
+        if (isIp ? isValidIp(host) : HOST_NAME.matcher(host).matches()) {
+            return (isIp ? "ip:" : "dns:") + host;
         }
         throw new IllegalArgumentException(
                 "\"" + host + "\" must be a host name or an IP address, without a scheme or port");
+    }
+
+    private static boolean isValidIp(String address) {
+        try {
+            // Map an IPv4 address to IPv6, because an invalid address in brackets is not looked up as a name.
+            var unused = InetAddress.getByName("[" + (address.contains(":") ? "" : "::ffff:") + address + "]");
+            return true;
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     private static KeyStore generate(List<String> alternativeNames)

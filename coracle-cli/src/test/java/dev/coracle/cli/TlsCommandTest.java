@@ -82,7 +82,7 @@ class TlsCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"store:2379", "https://store", "a b", "*", "store.*.svc"})
+    @ValueSource(strings = {"store:2379", "https://store", "a b", "*", "store.*.svc", "999.1.1.1", "1::2::3"})
     void initRefusesAnInvalidHost(String host) {
         assertThat(run(2, "tls", "init", folder.resolve("cluster.pem").toString(), "--host=" + host))
                 .contains("--host: \"" + host + "\" must be");
