@@ -224,7 +224,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
 
     @Override
     public String toString() {
-        String coracle = "Coracle level " + number() + (onDisk ? " (a DiskStateMachine)" : "");
+        if (equals(CHECKPOINTS)) {
+            return "a DiskStateMachine";
+        }
+        String coracle = "Coracle level " + level + (onDisk ? " (a DiskStateMachine)" : "");
         return application == 0 && number() != STATED_LEVEL
                 ? coracle
                 : "application version " + application + (number() == STATED_LEVEL ? "" : " at " + coracle);

@@ -29,6 +29,13 @@ class VersionFormatsTest {
     private static final CompatibilityVersion VERSION = new CompatibilityVersion(3, 7);
 
     @Test
+    void theNumberThatEncodesStateOnDiskIsNotShownAsALevel() {
+        assertThat(new CompatibilityVersion(4, 0)).hasToString("a DiskStateMachine");
+        assertThat(new CompatibilityVersion(4, 7))
+                .hasToString("application version 7 at Coracle level 3 (a DiskStateMachine)");
+    }
+
+    @Test
     void theCallThatAsksForAVersion() {
         String reply = "0000000300000007" + "0000000178";
         Caller node = new Caller() {

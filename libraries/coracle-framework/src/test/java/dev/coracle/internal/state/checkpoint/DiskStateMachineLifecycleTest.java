@@ -552,7 +552,7 @@ class DiskStateMachineLifecycleTest {
         last.close();
         assertThatThrownBy(() -> start("b", new Journal()))
                 .isInstanceOf(StartException.class)
-                .hasMessageContainingAll("it is on the heap", "(a DiskStateMachine)");
+                .hasMessageContainingAll("it is on the heap", "a DiskStateMachine");
         assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
         assertThat(newestIsCheckpoint("b")).isTrue();
         assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("has its state machine on the heap");
