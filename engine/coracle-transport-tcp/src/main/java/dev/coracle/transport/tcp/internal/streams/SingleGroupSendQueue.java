@@ -70,9 +70,18 @@ public final class SingleGroupSendQueue implements SendQueue {
     /**
      * Removes and returns the next item, or null if there is none. The item counts against the queue's limits until it
      * is passed to {@link #release}.
+     *
+     * <p>Repetitions of a heartbeat are dropped. A link that sends one item per round trip would otherwise fall ever
+     * further behind if a round trip takes longer than the heartbeat interval.
      */
     public @Nullable Queued poll() {
-        return queue.poll();
+        Queued next = queue.poll();
+        if (next != null && next.message() instanceof Message.Heartbeat heartbeat) {
+            while (!queue.isEmpty() && heartbeat.equals(queue.element().message())) {
+                release(queue.remove());
+            }
+        }
+        return next;
     }
 
     public void release(Queued item) {
