@@ -82,6 +82,31 @@ class ValueConversionTest {
                 .hasMessageContaining("two keys of SortedPrices.counts");
     }
 
+    record Payment(long id, long cents) {}
+
+    record Amount(long cents) {}
+
+    record Payments(Set<Payment> paid, Set<Long> days) {}
+
+    record Amounts(Set<Amount> paid, Set<String> days) {}
+
+    @Test
+    void recordsOfASetThatBecomeEqualFailTheValueAndOtherElementsAreMerged() {
+        Version amounts = new Version(
+                Amounts.class,
+                migrating(
+                        migrating(NONE, Payment.class, Amount.class, old -> new Amount(old.cents)),
+                        Long.class,
+                        String.class,
+                        day -> day < 6 ? "weekday" : "weekend"));
+        Payments distinct = new Payments(Set.of(new Payment(1, 500), new Payment(2, 700)), Set.of(1L, 2L));
+        assertThat(amounts.read(plain(Payments.class), distinct))
+                .isEqualTo(new Amounts(Set.of(new Amount(500), new Amount(700)), Set.of("weekday")));
+        Payments equal = new Payments(Set.of(new Payment(1, 500), new Payment(2, 500)), Set.of());
+        assertThatThrownBy(() -> amounts.read(plain(Payments.class), equal))
+                .hasMessageContaining("two elements of Amounts.paid become equal");
+    }
+
     record Item(int count, float weight, String name) {}
 
     record Order(long id, Item first, Map<String, Item> items, Set<Short> sizes, String note, int total) {}

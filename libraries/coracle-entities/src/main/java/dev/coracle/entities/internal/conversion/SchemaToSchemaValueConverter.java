@@ -410,6 +410,12 @@ public final class SchemaToSchemaValueConverter {
         for (int i = 0; i < to.fields.size(); i++) {
             parts.add(step(from.fields.get(i).type(), to.fields.get(i).type(), owner, place));
         }
+        // Equal strings, numbers or constants mean the same, whereas each record may stand for a payment or an item.
+        SchemaTypeNode written = from.fields.get(0).type();
+        boolean keepsDistinct = to.kind.equals("Set")
+                && mode != Mode.LENIENT
+                && !written.isScalar()
+                && !written.kind.equals(SchemaTypeNode.ENUM);
         changesMapClass |= parts.size() == 2 && !from.name.equals(to.name);
         return value -> {
             List<@Nullable Object> converted = new ArrayList<>();
@@ -418,6 +424,10 @@ public final class SchemaToSchemaValueConverter {
             }
             if (parts.size() == 2) {
                 requireDistinctKeys(converted, to, place);
+            } else if (keepsDistinct && new HashSet<>(converted).size() < new HashSet<>((List<?>) value).size()) {
+                fail(
+                        "two elements of " + place
+                                + " become equal. Merge or distinguish them in a migrate function for the record that contains the set");
             }
             return converted;
         };
