@@ -34,6 +34,9 @@ class InitialSnapshotTest {
     private static class Sum implements StateMachine<Long, Long> {
         final List<String> calls = new CopyOnWriteArrayList<>();
         final AtomicLong external;
+        final AtomicLong failures = new AtomicLong();
+        boolean failsTrial;
+        int padding;
         volatile boolean failsSnapshots;
         volatile CompletableFuture<Boolean> mayWrite = CompletableFuture.completedFuture(true);
 
@@ -53,17 +56,19 @@ class InitialSnapshotTest {
 
         @Override
         public PinnedState snapshot() {
-            if (failsSnapshots) {
+            boolean isTrial = !calls.contains("restore") && !calls.contains("snapshot");
+            if (isTrial ? failsTrial : failsSnapshots) {
+                failures.incrementAndGet();
                 throw new IllegalStateException("no snapshots");
             }
             calls.add("snapshot");
             long sum = value();
-            boolean isTrial = !calls.contains("restore");
             return out -> {
                 if (!isTrial) {
                     mayWrite.join();
                 }
                 new DataOutputStream(out).writeLong(sum);
+                out.write(new byte[padding]);
             };
         }
 
@@ -197,7 +202,12 @@ class InitialSnapshotTest {
 
             // An instance without a copy of its initial state cannot be reset for another replay.
             Sum used = failing(new AtomicLong());
-            try (var other = builder("d", used).start()) {
+            used.failsTrial = true;
+            try (var other = Raft.builder(used, Codec.int64(), Codec.int64())
+                    .raftAddress("127.0.0.1:0")
+                    .requestTimeout(Cluster.PATIENCE)
+                    .inMemory()
+                    .start()) {
                 other.propose(1L).join();
             }
             assertThatThrownBy(() -> builder("c", used)
@@ -216,6 +226,49 @@ class InitialSnapshotTest {
             assertThat(raft.status().warnings()).anyMatch(warning -> warning.contains("no snapshots"));
             machine.failsSnapshots = false;
             Await.until("a snapshot", () -> raft.status().firstIndex() > 1);
+        }
+        assertRestartHas(10);
+    }
+
+    @Test
+    void aRestartAfterAFailedSnapshotRestoresTheCopyOfTheInitialState() throws Exception {
+        try (var raft = builder("a", failing(external)).start()) {
+            raft.propose(10L).join();
+        }
+        try (var raft = builder("a", new Sum(external)).start()) {
+            assertThat(raft.read(Sum::value).join()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void aFounderThatCannotSaveItsInitialStateIsRefused() throws Exception {
+        Sum machine = new Sum(external);
+        machine.failsTrial = true;
+        assertThatThrownBy(() -> builder("a", machine).start())
+                .hasMessageContainingAll("failed on the initial state", "no snapshots");
+        try (var raft = builder("a", new Sum(external)).start()) {
+            raft.propose(10L).join();
+        }
+        assertRestartHas(10);
+    }
+
+    @Test
+    void commandsWaitForTheSnapshotOfAnInitialStateThatIsTooLargeToCopy() throws Exception {
+        for (int run = 0; run < 2; run++) {
+            Sum machine = failing(external);
+            machine.padding = 1 << 20;
+            try (var raft = builder("a", machine).start()) {
+                var unused = raft.propose(0L);
+                Await.until(
+                        "the warning", () -> raft.status().warnings().toString().contains("its first snapshot"));
+                long failures = machine.failures.get();
+                Await.until("a retry", () -> machine.failures.get() > failures);
+                assertThat(machine.calls).doesNotContain("apply");
+                if (run == 1) {
+                    machine.failsSnapshots = false;
+                    assertThat(raft.propose(10L).join()).isEqualTo(10);
+                }
+            }
         }
         assertRestartHas(10);
     }
@@ -244,6 +297,17 @@ class InitialSnapshotTest {
         }
         assertThat(machine.calls).containsExactly("snapshot", "restore", "apply", "apply", "snapshot", "apply");
         assertRestartHas(16);
+    }
+
+    @Test
+    void anExistingDirectoryRunsAlthoughNoSnapshotSucceeds() throws Exception {
+        writeDirectoryOfEarlierRelease();
+        Files.createFile(root.resolve("a/initial-snapshot"));
+        Sum machine = failing(external);
+        machine.failsTrial = true;
+        try (var raft = builder("a", machine).start()) {
+            assertThat(raft.propose(1L).join()).isEqualTo(16);
+        }
     }
 
     @Test

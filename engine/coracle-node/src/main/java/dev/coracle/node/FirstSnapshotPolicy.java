@@ -13,8 +13,9 @@ import dev.coracle.raft.Entry;
  *       receives the log instead, it takes the snapshot after its first command.
  * </ul>
  *
- * <p>Later commands and configuration changes wait until that snapshot is durable. If the snapshot fails, they proceed,
- * and the node retries with exponential backoff, and before each further configuration change.
+ * <p>Later commands and configuration changes wait until that snapshot is durable. If the snapshot fails, they proceed
+ * unless it {@linkplain #isRequired is required}. The node retries with exponential backoff, and before each further
+ * configuration change.
  *
  * <p>All methods are called on the node's event loop and must return quickly.
  */
@@ -30,6 +31,11 @@ public interface FirstSnapshotPolicy {
 
     /** Returns whether the snapshot should not be taken until an entry waits for it. The default returns false. */
     default boolean isDeferred() {
+        return false;
+    }
+
+    /** Returns whether entries keep waiting after the snapshot has failed. The default returns false. */
+    default boolean isRequired() {
         return false;
     }
 

@@ -52,7 +52,7 @@ class ApplicationMistakesTest {
 
         @Override
         public PinnedState snapshot() {
-            if (mistake.equals("unwritable")) {
+            if (mistake.equals("unwritable") && !names.isEmpty()) {
                 return out -> {
                     throw new IOException("intended");
                 };

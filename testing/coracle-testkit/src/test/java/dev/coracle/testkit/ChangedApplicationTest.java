@@ -133,9 +133,15 @@ class ChangedApplicationTest {
     private Payer payer(int events, World world) {
         if (failsSnapshots) {
             return new Payer(events) {
+                private boolean tried;
+
                 @Override
                 public PinnedState snapshot() {
-                    throw new IllegalStateException("the test allows no snapshot");
+                    if (tried) {
+                        throw new IllegalStateException("the test allows no snapshot");
+                    }
+                    tried = true;
+                    return super.snapshot();
                 }
             };
         }

@@ -21,6 +21,9 @@ public final class FirstSnapshotBarrier {
     private static final Logger LOGGER = LoggerFactory.getLogger(NodeLogging.NAME);
     private static final long UNKNOWN = Long.MAX_VALUE;
 
+    /** The longest pause between attempts at a required snapshot, in election timeouts. */
+    private static final long MAX_REQUIRED_BACKOFF = 8;
+
     private final NodeSettings settings;
     private final @Nullable FirstSnapshotPolicy policy;
     private final StoredLog log;
@@ -96,7 +99,7 @@ public final class FirstSnapshotBarrier {
     boolean isDue() {
         return policy != null
                 && activity.appliedIndex() >= dueIndex
-                && (holding || (ticks.now() >= retryAtTick && !policy.isDeferred()))
+                && ((holding && !policy.isRequired()) || (ticks.now() >= retryAtTick && !policy.isDeferred()))
                 && !policy.isPostponed();
     }
 
@@ -107,7 +110,9 @@ public final class FirstSnapshotBarrier {
     void onSnapshotFailed() {
         retryAtTick = ticks.now() + backoffTicks;
         backoffTicks += Math.min(backoffTicks, Integer.MAX_VALUE);
-        if (holding) {
+        if (policy != null && policy.isRequired()) {
+            backoffTicks = Math.min(backoffTicks, MAX_REQUIRED_BACKOFF * settings.electionTicks);
+        } else if (holding) {
             liftedIndex = heldIndex;
             LOGGER.warn(
                     "{}node {} applies commands although its first snapshot has failed. Until a snapshot succeeds, a"

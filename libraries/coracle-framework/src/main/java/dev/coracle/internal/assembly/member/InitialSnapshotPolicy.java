@@ -13,9 +13,15 @@ import java.util.function.BooleanSupplier;
  *
  * @param postponed whether the current state must not be saved
  * @param deferred whether the snapshot is not taken until an entry waits for it
+ * @param required whether nothing else can reset the state before a replay
  */
 record InitialSnapshotPolicy(
-        Dialect dialect, boolean isFounder, boolean replaysFirst, BooleanSupplier postponed, BooleanSupplier deferred)
+        Dialect dialect,
+        boolean isFounder,
+        boolean replaysFirst,
+        BooleanSupplier postponed,
+        BooleanSupplier deferred,
+        BooleanSupplier required)
         implements FirstSnapshotPolicy {
     /** Ignores timers and returned messages, because those can only follow a command. */
     @Override
@@ -47,5 +53,10 @@ record InitialSnapshotPolicy(
     @Override
     public boolean isDeferred() {
         return deferred.getAsBoolean();
+    }
+
+    @Override
+    public boolean isRequired() {
+        return required.getAsBoolean();
     }
 }

@@ -150,6 +150,9 @@ final class RaftNodeRunner {
             }
             if (marker.exists()) {
                 machine.onInitialState(marker::writeState);
+                if (!settings.hasWorkingDirectory()) {
+                    replica.stubs().expectCopy();
+                }
             }
         }
         context.storage().markRunning(stores, started.view().term());
@@ -258,7 +261,8 @@ final class RaftNodeRunner {
                     context.protocol().isFounder(),
                     marker == null || !marker.exists(),
                     this::postponesSnapshot,
-                    () -> defersSnapshot(clock.nanoTime() - startNanos)));
+                    () -> defersSnapshot(clock.nanoTime() - startNanos),
+                    replica.stubs()::lacksCopy));
         }
         context.protocol().configure(builder);
         settings.budgets.configure(builder);

@@ -34,13 +34,15 @@ public final class SmallSnapshots {
 
     private SmallSnapshots() {}
 
-    /** Returns the bytes of a state, or null if it has more than {@code maxBytes} or cannot be written. */
-    public static byte @Nullable [] write(StateMachine.PinnedState state, int maxBytes) {
+    /** Returns the bytes of a state, or null if it has more than {@code maxBytes}. */
+    public static byte @Nullable [] write(StateMachine.PinnedState state, int maxBytes) throws IOException {
         BoundedStream out = new BoundedStream(maxBytes);
         try {
             state.writeTo(out);
-        } catch (IOException e) {
-            return null;
+        } catch (IOException | RuntimeException e) {
+            if (!out.overflowed) {
+                throw e;
+            }
         }
         return out.overflowed ? null : out.written.toByteArray();
     }

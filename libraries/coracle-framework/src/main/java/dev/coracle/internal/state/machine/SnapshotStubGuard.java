@@ -47,6 +47,11 @@ public final class SnapshotStubGuard {
     private @Nullable Runnable onRefusal;
     private boolean needsTrial;
 
+    /** Whether the trial must yield the copy of the initial state that resets a state outside the heap. */
+    private boolean expectsCopy;
+
+    private volatile boolean lacksCopy;
+
     /** The description of the stub, or null if the state machine is not known to be one. */
     private volatile @Nullable String fault;
 
@@ -76,6 +81,16 @@ public final class SnapshotStubGuard {
         onlyEmpty = true;
         onRefusal = refusal;
         needsTrial = true;
+    }
+
+    /** Notes that the trial's snapshot is stored as the initial state. Called before the state machine's thread starts. */
+    public void expectCopy() {
+        expectsCopy = true;
+    }
+
+    /** Returns whether the trial has yielded no copy, so that only a snapshot can reset the state. Thread-safe. */
+    public boolean lacksCopy() {
+        return lacksCopy;
     }
 
     /** Returns why this member takes no snapshots, or an empty list if it does. Thread-safe. */
@@ -137,8 +152,20 @@ public final class SnapshotStubGuard {
                 throw refuse(describe("snapshot is not implemented"), e);
             }
             return;
+        } catch (Exception | Error e) {
+            // An existing directory must keep running. Its real snapshots report the failure, and keep the log.
+            lacksCopy = expectsCopy && onRefusal != null;
+            if (lacksCopy && e instanceof Exception) {
+                throw refuse(
+                        "state machine: " + name() + ".snapshot has failed on the initial state ("
+                                + ApplicationCodeInvoker.describe(e)
+                                + "), so a restart could apply commands twice. Make it work before the first command too",
+                        e);
+            }
+            return;
         }
         if (state == null) {
+            lacksCopy = expectsCopy;
             return;
         }
         try {
@@ -175,7 +202,7 @@ public final class SnapshotStubGuard {
             String text = describe(IGNORES);
             fault = text;
             byte[] ignored = data.readNBytes(MAX_BYTES + 1);
-            if (ignored.length > 0 && !Arrays.equals(ignored, smallSnapshot(required))) {
+            if (ignored.length > 0 && !isCurrentState(ignored, required)) {
                 throw new IOException(text);
             }
         }
@@ -209,22 +236,29 @@ public final class SnapshotStubGuard {
                 && StateMachineFields.existIn(Objects.requireNonNull(machine).getClass());
     }
 
-    /** Returns a snapshot of the current state, or null if it is large or fails. Throws if it is not implemented. */
-    private byte @Nullable [] smallSnapshot(CompatibilityVersion required) {
+    private boolean isCurrentState(byte[] snapshot, CompatibilityVersion required) {
+        try {
+            return Arrays.equals(snapshot, smallSnapshot(required));
+        } catch (Exception | Error e) {
+            return false;
+        }
+    }
+
+    /** Returns a snapshot of the current state, or null if it is large. */
+    private byte @Nullable [] smallSnapshot(CompatibilityVersion required) throws IOException {
         try (PinnedState pinned = snapshots.pin(0, required)) {
             return SmallSnapshots.write(pinned, MAX_BYTES);
-        } catch (UnsupportedOperationException e) {
-            throw e;
-        } catch (Exception | Error e) {
-            // A failure also fails the member's real snapshots, which report it and keep the log.
-            return null;
         } finally {
             Thread.interrupted();
         }
     }
 
+    private String name() {
+        return Objects.requireNonNull(machine).getClass().getName();
+    }
+
     private String describe(String problem) {
-        return "state machine: " + Objects.requireNonNull(machine).getClass().getName() + "." + problem
+        return "state machine: " + name() + "." + problem
                 + ", so a restart would lose the state. Implement snapshot and restore. If the class has no state, let"
                 + " restore call in.readAllBytes(), and declare the fields that change as transient";
     }
