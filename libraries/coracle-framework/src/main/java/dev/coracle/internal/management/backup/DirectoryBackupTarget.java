@@ -32,8 +32,12 @@ public record DirectoryBackupTarget(Path directory, LongSupplier logFreeBytes, l
 
     @Override
     public void store(String name, Content content) throws IOException {
+        store(name, directory.resolve(name + ScheduledBackupName.TEMPORARY_SUFFIX), content);
+    }
+
+    /** Stores a backup by way of a temporary file on the same volume, which is deleted in any case. */
+    void store(String name, Path temporary, Content content) throws IOException {
         requireSpace(0);
-        Path temporary = directory.resolve(name + ScheduledBackupName.TEMPORARY_SUFFIX);
         try {
             try (FileChannel file = create(temporary)) {
                 OutputStream checked = new FilterOutputStream(Channels.newOutputStream(file)) {

@@ -91,7 +91,8 @@ public record StateImporter(MemberConfiguration<?, ?, ?> settings, World world) 
         CodecSchema classes = ClassSchemas.of(written);
         WriterSchema observed =
                 settings.hasWorkingDirectory() ? schema.plusStored(classes) : schema.withSnapshots(classes);
-        new DirectoryBackupTarget(directory, () -> -1, 0).store(name, out -> write(writer, observed, out));
+        new DirectoryBackupTarget(directory, () -> -1, 0)
+                .store(name, scratch.resolve("backup"), out -> write(writer, observed, out));
     }
 
     private static <C, R> void load(StateMachine<C, R> machine, Path source, ImportSnapshotWriter writer)

@@ -109,6 +109,15 @@ class ImportStateTest {
     }
 
     @Test
+    void aSourceWithTheNameOfATemporaryBackupIsKept() throws Exception {
+        Path file = Files.write(Path.of(backup + ".tmp"), Codec.int64().encode(42L));
+        member(value(0L, Codec.int64())).importState(file, backup);
+
+        assertThat(file).hasBinaryContent(Codec.int64().encode(42L));
+        assertThat(backup).exists();
+    }
+
+    @Test
     void aMissingOrEmptySourceIsRefused() throws Exception {
         assertRefused(new FileJournal(), source.resolve("missing"), "does not exist");
         assertRefused(new FileJournal(), Files.createDirectory(source.resolve("empty")), "has no files");
