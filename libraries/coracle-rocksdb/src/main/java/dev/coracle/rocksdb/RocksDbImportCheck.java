@@ -56,19 +56,25 @@ final class RocksDbImportCheck {
             String options = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
             requireLogs(source, names, options);
             requireOneMergeOperator(options);
+            if (options.contains("TtlCompactionFilterFactory")) {
+                throw new IOException("it is a TtlDB, whose values end with a hidden timestamp, and whose rows would no"
+                        + " longer expire. Copy its rows into an ordinary database, and import that");
+            }
         }
     }
 
     /** RocksDB does not miss a write-ahead log, and opens the database without its latest changes. */
     private static void requireLogs(Path source, List<String> names, String options) throws IOException {
+        // A checkpoint has no IDENTITY file. Its options still name the original's logs, which have moved on.
+        boolean isCheckpoint = !names.contains("IDENTITY");
+        boolean hasLog = highestNumber(names, LOG) >= 0;
         Matcher directory = WAL_DIRECTORY.matcher(options);
-        if (directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {
+        if (!(isCheckpoint && hasLog) && directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {
             throw new IOException("its write-ahead log is in " + directory.group(1)
                     + ". Copy the database and all .log files into one directory, and import that. If this"
                     + " directory already has them all, import a copy without the OPTIONS files");
         }
-        // A checkpoint has no IDENTITY file, and needs no log.
-        if (names.contains("IDENTITY") && highestNumber(names, LOG) < 0) {
+        if (!isCheckpoint && !hasLog) {
             throw new IOException("its write-ahead log is missing. Copy the .log files too. If all column families"
                     + " were flushed, import a copy without the OPTIONS files");
         }

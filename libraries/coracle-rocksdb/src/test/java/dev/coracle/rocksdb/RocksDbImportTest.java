@@ -38,12 +38,14 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DbPath;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.TtlDB;
 import org.rocksdb.WALRecoveryMode;
 
 @Tag("slow")
@@ -306,6 +308,21 @@ class RocksDbImportTest {
     }
 
     @Test
+    void aCheckpointDoesNotNeedTheLaterLogsOfItsOriginal() throws Exception {
+        String wal = root.resolve("wal").toString();
+        writeSource(options -> options.setWalDir(wal));
+        try (Options options = new Options().setWalDir(wal);
+                RocksDB db = RocksDB.open(options, source.toString());
+                Checkpoint checkpoint = Checkpoint.create(db)) {
+            source = root.resolve("checkpoint");
+            checkpoint.createCheckpoint(source.toString());
+            db.put(bytes("later"), new byte[0]);
+        }
+        importState();
+        assertRestoredRows(ROWS);
+    }
+
+    @Test
     void theOldOptionsCannotHideTheCopiedWriteAheadLog() throws Exception {
         writeSource(options -> options);
         configure = options -> options.setWalDir(root.resolve("wal").toString());
@@ -353,6 +370,15 @@ class RocksDbImportTest {
             db.createColumnFamily(new ColumnFamilyDescriptor(bytes("lists"), lists));
         }
         assertRefused("merge operators");
+    }
+
+    @Test
+    void aDatabaseWithTimestampsInItsValuesIsRefused() throws Exception {
+        try (Options options = new Options().setCreateIfMissing(true);
+                TtlDB db = TtlDB.open(options, source.toString())) {
+            db.put(bytes("a"), bytes("b"));
+        }
+        assertRefused("TtlDB");
     }
 
     @Test
