@@ -121,6 +121,15 @@ public interface StateMachine {
     }
 
     /**
+     * Returns the index of an applied entry that no later start should replay, or 0. Unless a snapshot covers that entry,
+     * the node makes one attempt to take one. The event loop's thread calls this, so it must be thread-safe and must not
+     * block.
+     */
+    default long indexToCover() {
+        return 0;
+    }
+
+    /**
      * Returns whether a written snapshot must not take effect yet, because a later entry of the same term may show that
      * its state is wrong. The node keeps applying entries and asks again. It stops waiting once it has applied an entry
      * of a later term, if it lacks disk space, or if a snapshot is requested while there is no leader. The event loop's

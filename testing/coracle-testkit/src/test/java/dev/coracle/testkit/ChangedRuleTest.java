@@ -15,6 +15,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
 import dev.coracle.effects.ActiveStateMachine;
@@ -249,17 +250,20 @@ class ChangedRuleTest {
     }
 
     private RaftHost host(long limit) {
-        return machines.boot(
-                0,
-                world -> FrameworkAccess.get()
-                        .start(
-                                RaftHost.builder()
-                                        .raftAddress(machines.address(0))
-                                        .dataDirectory(DATA)
-                                        .segmentBytes(1 << 18)
-                                        .group("bank", type(limit, world))
-                                        .group("shop", type(limit, world)),
-                                world));
+        return host(limit, builder -> {});
+    }
+
+    private RaftHost host(long limit, Consumer<RaftHostBuilder> hostSettings) {
+        return machines.boot(0, world -> {
+            var builder = RaftHost.builder()
+                    .raftAddress(machines.address(0))
+                    .dataDirectory(DATA)
+                    .segmentBytes(1 << 18)
+                    .group("bank", type(limit, world))
+                    .group("shop", type(limit, world));
+            hostSettings.accept(builder);
+            return FrameworkAccess.get().start(builder, world);
+        });
     }
 
     private long balance(Raft<Long, Long, Account> member) {
@@ -446,5 +450,33 @@ class ChangedRuleTest {
         machines.await(member(LENIENT).propose(DEPOSIT));
 
         assertDiffers(member(STRICT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"heap", "disk", "in place"})
+    void commandsFromBeforeTheRaiseAreNotReplayed(String kind) {
+        storage = kind;
+        settings = builder -> FrameworkAccess.get().claimLevel(builder, 10);
+        var old = member(LENIENT);
+        machines.await(old.propose(DEPOSIT));
+        machines.run(0, world -> old.close());
+        settings = builder -> builder.rollbackWindow(Duration.ZERO);
+        assertThat(balance(member(LENIENT))).isEqualTo(DEPOSIT);
+
+        assertThat(balance(member(STRICT))).isEqualTo(DEPOSIT);
+    }
+
+    @Test
+    void hostedCommandsFromBeforeTheRaiseAreNotReplayed() {
+        var type = type(LENIENT, World.real());
+        host(LENIENT, builder -> FrameworkAccess.get().claimLevel(builder, 10));
+        machines.ask(client -> client.client("bank", type).propose(DEPOSIT));
+        host(LENIENT, builder -> builder.rollbackWindow(Duration.ZERO));
+        machines.ask(client -> client.client("bank", type).query(0L));
+
+        host(STRICT);
+
+        assertThat(machines.<Long>ask(client -> client.client("bank", type).query(0L)))
+                .isEqualTo(DEPOSIT);
     }
 }

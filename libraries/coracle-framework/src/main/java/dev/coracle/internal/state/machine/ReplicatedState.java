@@ -102,6 +102,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     /** The index of the last entry that has reached the state machine. */
     private volatile long lastCommandIndex;
 
+    /** The index of the last entry that may have a command from before the group recorded its outcomes, or 0. */
+    private volatile long lastUnrecordedIndex;
+
     private volatile boolean takesClosingCheckpoint;
 
     /** The snapshot that was last written or restored, or null. */
@@ -262,6 +265,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         EntryInfo entry = format.entryInfo(index, context);
         if (SkippedEntryFlag.isIn(context) && format instanceof CoracleLogFormat) {
             skips.inherit(index);
+        }
+        if (lastCommandIndex > lastUnrecordedIndex
+                && outcomes.isUncheckedAt(required().level())) {
+            lastUnrecordedIndex = lastCommandIndex;
         }
         outcomes.onEntry(term, context);
         effects.onEntry(term);
@@ -607,6 +614,13 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return difference != null ? difference : snapshots.fault();
     }
 
+    /** A replay could not notice a changed rule in the commands from before level 11, so a snapshot ends their replay. */
+    @Override
+    public long indexToCover() {
+        long index = lastUnrecordedIndex;
+        return index > 0 && outcomes.isActiveAt(required().level()) ? index : 0;
+    }
+
     @Override
     public boolean awaitsConfirmation(SnapshotMetadata metadata) {
         return outcomes.awaitsRecord(metadata.index(), metadata.term());
@@ -651,6 +665,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         snapshots.resume(kept, data -> load(kept.applied(), data, false));
         sizeTracker.onResume(kept);
         stubs.onResume(kept.snapshotBytes());
+        if (outcomes.isUncheckedAt(required().level())) {
+            lastUnrecordedIndex = kept.applied().index();
+        }
         lastSnapshot = kept.snapshot();
     }
 
