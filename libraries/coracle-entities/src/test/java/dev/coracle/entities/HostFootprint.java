@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Measures the resident memory and open files of one host under writes, on Linux. The arguments are an empty data directory, the
- * number of shards and the duration in seconds. The results are in {@code docs/internals/benchmarks.md}.
+ * number of shards and the duration in seconds. The method is in {@code docs/internals/benchmarks.md}.
  */
 final class HostFootprint {
     private static final int ENTITIES = 50_000;
