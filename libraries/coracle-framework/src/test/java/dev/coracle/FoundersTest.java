@@ -103,7 +103,7 @@ class FoundersTest {
     void foundersWithCertificateRolesFormOneCluster() throws Exception {
         TlsFiles files = TlsFixtures.tls("member");
         for (int i = 2; i >= 0; i--) {
-            var unused = start("pod" + i, i, builder -> hurry(builder.tls(files).certificateRoles(true)));
+            var unused = start("pod" + i, i, builder -> builder.tls(files).certificateRoles(true));
         }
         for (int i = 0; i < 3; i++) {
             var raft = starts.get(2 - i).get();

@@ -107,7 +107,11 @@ class StateMachineInitialStateRegistryTest {
     @Test
     void aMachineWithoutSnapshotsRunsOnOneThreadButOnlyOnce() throws Exception {
         Padded machine = new Padded(-1);
-        try (Raft<String, Long, Padded> raft = builder(machine).start()) {
+        // With a data directory, commands would wait for the first snapshot.
+        var inMemory = Raft.builder(machine, Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory();
+        try (Raft<String, Long, Padded> raft = inMemory.start()) {
             assertThat(raft.propose("one").join()).isEqualTo(1);
         }
         assertThat(machine.callers).hasSize(1);

@@ -292,11 +292,21 @@ class RaftifyMemberTest {
         Raft<String, Long, Journal> c = cluster.start("c", builder -> builder.join(a.raftAddress()));
         List<String> addresses = List.of(a.raftAddress(), b.raftAddress(), c.raftAddress());
         a.propose("one").join();
+        // A join whose response came too late leaves an ID unused.
+        long removed = c.id();
         cluster.stop("c");
-        a.remove(3).join();
+        a.remove(removed).join();
         a.propose("two").join();
         Await.until(
                 "b has applied both", () -> b.status().applied() >= a.status().applied());
+        for (String name : List.of("a", "b")) {
+            Await.until(
+                    "the removal is stored",
+                    () -> !ClusterIdentityFile.read(new FileDisk(), cluster.directory(name))
+                            .past()
+                            .removed()
+                            .isEmpty());
+        }
         // No entry says it any more, and no snapshot does.
         a.snapshot().join();
         b.snapshot().join();
@@ -304,8 +314,8 @@ class RaftifyMemberTest {
         cluster.stop("b");
         for (String name : List.of("a", "b")) {
             ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), cluster.directory(name));
-            assertThat(file.past().removed()).containsExactly(3L);
-            assertThat(file.past().nextId()).isEqualTo(4);
+            assertThat(file.past().removed()).containsExactly(removed);
+            assertThat(file.past().nextId()).isEqualTo(removed + 1);
         }
         Raft<String, Long, Journal> again = cluster.start("c", builder -> builder.raftAddress(addresses.get(2)));
         Raft<String, Long, Journal> one = cluster.start("a", builder -> builder.raftAddress(addresses.get(0)));
@@ -314,7 +324,7 @@ class RaftifyMemberTest {
         assertThat(endOf(again)).isEqualTo(StopReason.Kind.REMOVED);
         // And its id is not given to anybody: the next one is, or one behind it if the answer came too late.
         Raft<String, Long, Journal> d = cluster.start("d", builder -> builder.join(one.raftAddress()));
-        assertThat(d.id()).isGreaterThan(3);
+        assertThat(d.id()).isGreaterThan(removed);
     }
 
     /** raftify's loop stands still until its request to join is answered. */
