@@ -81,7 +81,10 @@ class ClusterCommandTest {
         assertThat(recover("b", directory.toString())).isOne();
         assertThat(err.toString()).contains("nothing was changed: \"b\" is not a");
         assertThat(recover("a", directory.toString())).isZero();
-        assertThat(out.toString()).contains("members of its cluster: 1", "index 5", "done: start");
+        // The number of entries that record outcomes depends on timing.
+        assertThat(out.toString())
+                .contains("members of its cluster: 1", "done: start")
+                .containsPattern("last entry: term \\d+, index \\d+");
         try (Raft<String, Long, Counter> raft = start(directory)) {
             assertThat(raft.propose("two").join()).isEqualTo(2);
         }
