@@ -221,7 +221,14 @@ public final class ClusterClient implements AutoCloseable {
             throw new FileAlreadyExistsException(file.toString());
         }
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
-        new DirectoryBackupTarget(directory, () -> -1, 0).store(String.valueOf(file.getFileName()), this::backup);
+        String name = String.valueOf(file.getFileName());
+        // A fixed temporary name could belong to a file of the user.
+        Path scratch = Files.createTempDirectory(directory, "coracle-backup-");
+        try {
+            new DirectoryBackupTarget(directory, () -> -1, 0).store(name, scratch.resolve(name), this::backup);
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
     }
 
     /**

@@ -158,6 +158,22 @@ class StoppedMemberTest {
     }
 
     @Test
+    void aBackupToAFileLeavesOtherFilesAlone(@TempDir Path folder) throws Exception {
+        Raft<String, Long, Journal> raft = cluster.start("a");
+        raft.propose("one").join();
+        Path other = Files.writeString(folder.resolve("backup.tmp"), "mine");
+
+        try (ClusterClient client = ClusterClient.open(List.of(raft.raftAddress()))) {
+            client.backup(folder.resolve("backup"));
+        }
+
+        assertThat(other).hasContent("mine");
+        assertThat(folder.toFile().list()).containsExactlyInAnyOrder("backup", "backup.tmp");
+        restore(Files.readAllBytes(folder.resolve("backup")), "x");
+        assertThat(Cluster.lines(cluster.start("x"))).containsExactly("one");
+    }
+
+    @Test
     void aBackupOfARunningClusterBeginsAnotherOne() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(3));
         ClientSession<String, Long> session = rafts.get(0).openSession().join();

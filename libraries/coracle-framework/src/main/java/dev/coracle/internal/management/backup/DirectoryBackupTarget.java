@@ -36,7 +36,7 @@ public record DirectoryBackupTarget(Path directory, LongSupplier logFreeBytes, l
     }
 
     /** Stores a backup by way of a temporary file on the same volume, which is deleted in any case. */
-    void store(String name, Path temporary, Content content) throws IOException {
+    public void store(String name, Path temporary, Content content) throws IOException {
         requireSpace(0);
         try {
             try (FileChannel file = create(temporary)) {
