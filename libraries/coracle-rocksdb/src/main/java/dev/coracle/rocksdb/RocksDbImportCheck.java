@@ -35,25 +35,33 @@ final class RocksDbImportCheck {
                 .orElse(-1);
     }
 
+    private static List<String> namesIn(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Returns the options with which a database was last opened, or an empty string if it has no OPTIONS file. */
+    static String optionsOf(Path directory) throws IOException {
+        long newest = highestNumber(namesIn(directory), OPTIONS);
+        Path file = directory.resolve(String.format(Locale.ROOT, "OPTIONS-%06d", newest));
+        return newest < 0 ? "" : new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    }
+
     static void requireOneDatabase(Path source) throws IOException {
         if (!Files.exists(source.resolve("CURRENT"))) {
             throw new IOException("it is no RocksDB database. Pass the directory that has the file CURRENT");
         }
-        List<String> names;
-        try (Stream<Path> files = Files.list(source)) {
-            names = files.map(file -> String.valueOf(file.getFileName()))
-                    .sorted()
-                    .toList();
-        }
+        List<String> names = namesIn(source);
         for (String name : names) {
             if (!OWN_FILE.matcher(name).matches()) {
                 throw new IOException(name + " is no file of RocksDB, and would be lost. Move it away");
             }
         }
-        long newest = highestNumber(names, OPTIONS);
-        if (newest >= 0) {
-            Path file = source.resolve(String.format(Locale.ROOT, "OPTIONS-%06d", newest));
-            String options = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        String options = optionsOf(source);
+        if (!options.isEmpty()) {
             requireLogs(source, names, options);
             requireOneMergeOperator(options);
             if (options.contains("TtlCompactionFilterFactory")) {
@@ -91,14 +99,31 @@ final class RocksDbImportCheck {
                 .allMatch(log -> source.resolve(log.getName()).toFile().length() == log.length());
     }
 
-    /** RocksDB does not check merge operators, and would combine a family's operands with the wrong one. */
-    private static void requireOneMergeOperator(String options) throws IOException {
-        List<String> operators = MERGE_OPERATOR
+    private static List<String> mergeOperatorsIn(String options) {
+        return MERGE_OPERATOR
                 .matcher(options)
                 .results()
                 .map(operator -> operator.group(1))
                 .distinct()
                 .toList();
+    }
+
+    /** Compares the source's merge operator with the one with which its copy has just been opened. */
+    static void requireSameMergeOperator(String sourceOptions, String copyOptions) throws IOException {
+        for (String before : mergeOperatorsIn(sourceOptions)) {
+            for (String now : mergeOperatorsIn(copyOptions)) {
+                // Older versions of RocksDB store only the name, and not the parameters.
+                if (!now.equals(before) && !now.contains("id=" + before + ";")) {
+                    throw new IOException("its merge operator is " + before + ", but configure sets " + now
+                            + ". Configure the source's operator");
+                }
+            }
+        }
+    }
+
+    /** RocksDB does not check merge operators, and would combine a family's operands with the wrong one. */
+    private static void requireOneMergeOperator(String options) throws IOException {
+        List<String> operators = mergeOperatorsIn(options);
         if (operators.size() > 1) {
             throw new IOException("its column families have the merge operators " + operators
                     + ", but a state machine has only one. Rewrite the merged values with put, and then import a copy"

@@ -152,10 +152,19 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         if (loadFailure != null) {
             throw loadFailure;
         }
+        String imported = directory.equals(importDirectory) ? RocksDbImportCheck.optionsOf(directory) : "";
         try {
             open = StateMachineDatabase.open(directory, columnFamilies(), this::configure);
         } catch (RocksDBException e) {
             throw new IOException(explain(directory, e), e);
+        }
+        if (!imported.isEmpty()) {
+            try {
+                RocksDbImportCheck.requireSameMergeOperator(imported, RocksDbImportCheck.optionsOf(directory));
+            } catch (IOException e) {
+                close();
+                throw e;
+            }
         }
         for (String hazard : open.options.hazards()) {
             LOG.warn(

@@ -45,6 +45,7 @@ import org.rocksdb.DbPath;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.StringAppendOperator;
 import org.rocksdb.TtlDB;
 import org.rocksdb.WALRecoveryMode;
 
@@ -370,6 +371,22 @@ class RocksDbImportTest {
             db.createColumnFamily(new ColumnFamilyDescriptor(bytes("lists"), lists));
         }
         assertRefused("merge operators");
+    }
+
+    @Test
+    void theMergeOperatorMustBeThatOfTheSource() throws Exception {
+        try (var commas = new StringAppendOperator(',');
+                var colons = new StringAppendOperator(':')) {
+            writeSource(options -> options.setMergeOperator(commas));
+
+            configure = options -> options.setMergeOperatorName("uint64add");
+            assertRefused("Configure the source's operator");
+            configure = options -> options.setMergeOperator(colons);
+            assertRefused("Configure the source's operator");
+            configure = options -> options.setMergeOperator(commas);
+            importState();
+        }
+        assertRestoredRows(ROWS);
     }
 
     @Test
