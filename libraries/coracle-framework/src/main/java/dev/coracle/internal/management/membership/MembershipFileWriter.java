@@ -95,7 +95,10 @@ public final class MembershipFileWriter {
             directory.change(file -> {
                 boolean joined = table.member(id) != null && file.state() == ClusterIdentityFile.State.JOINING;
                 ClusterIdentityFile.State state = joined ? ClusterIdentityFile.State.MEMBER : file.state();
-                return protocol.remember(file.withState(state).withPeers(peers), table);
+                // A snapshot may have stored a newer table since this method read its own.
+                MemberTable latest = replica.membership().table();
+                return protocol.remember(
+                        file.withState(state).withPeers(peers), latest.removed().contains(id) ? table : latest);
             });
             if (table.member(id) != null) {
                 membershipApplied.complete(VoidResult.DONE);

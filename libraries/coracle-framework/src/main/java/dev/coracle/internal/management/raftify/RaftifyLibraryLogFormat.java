@@ -19,6 +19,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -59,6 +60,13 @@ public final class RaftifyLibraryLogFormat implements LogFormat {
     private final AtomicLong sequence;
     private final ConcurrentHashMap<Long, Reply<@Nullable Object>> pending = new ConcurrentHashMap<>();
     private final Map<Long, String> addresses = new ConcurrentSkipListMap<>(Long::compareUnsigned);
+
+    /** Durably stores the removed IDs, which a snapshot of this format omits. */
+    interface HeadSubstitute {
+        void store() throws IOException;
+    }
+
+    private volatile HeadSubstitute headSubstitute = () -> {};
 
     public RaftifyLibraryLogFormat(long random) {
         sequence = new AtomicLong(MIN_SEQUENCE + (random & SEQUENCE_MASK));
@@ -219,8 +227,14 @@ public final class RaftifyLibraryLogFormat implements LogFormat {
         return new ConfState(voters, learners, List.of(), List.of(), false);
     }
 
+    void setHeadSubstitute(HeadSubstitute substitute) {
+        headSubstitute = substitute;
+    }
+
     @Override
-    public void writeHead(SnapshotHeader head, OutputStream out) {}
+    public void writeHead(SnapshotHeader head, OutputStream out) throws IOException {
+        headSubstitute.store();
+    }
 
     @Override
     public SnapshotHeader readHead(InputStream in, ConfState configuration, MemberTable before) {

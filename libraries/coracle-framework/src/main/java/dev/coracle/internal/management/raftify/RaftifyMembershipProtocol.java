@@ -23,6 +23,7 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -85,6 +86,7 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
                     StartException.Kind.CONTRADICTION,
                     "this node's address, " + e.getMessage() + ", as required in a cluster of raft-rs's dialect");
         }
+        format.setHeadSubstitute(this::storePast);
         format.learn(file.peers());
         format.learn(Map.of(file.id(), file.address()));
         ConfState configuration = format.initialConfiguration(file.firstMembers());
@@ -98,6 +100,18 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
                                 file.past().nextId(),
                                 CompatibilityVersion.NONE)),
                 configuration);
+    }
+
+    /** The cluster file is otherwise written in the background, and a snapshot could overtake it. */
+    private void storePast() throws IOException {
+        try {
+            directory.change(file -> {
+                MemberTable table = replica.membership().table();
+                return table.removed().contains(file.id()) ? file : remember(file, table);
+            });
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     @Override

@@ -109,6 +109,7 @@ final class FakeRaftify implements AutoCloseable {
     private boolean compacts = true;
     private boolean forgetsEarly;
     private boolean keepsLeader;
+    private boolean campaigns = true;
     private boolean mute;
     private int asked;
     private boolean closed;
@@ -167,6 +168,11 @@ final class FakeRaftify implements AutoCloseable {
     FakeRaftify withoutCompaction() {
         turn(() -> compacts = false);
         return this;
+    }
+
+    /** Sets whether an election timeout starts a campaign. Votes and transfers work either way. */
+    void setCampaigning(boolean campaigning) {
+        turn(() -> campaigns = campaigning);
     }
 
     /** Neither campaigns nor votes from now on, so that late heartbeats cannot depose the leader. */
@@ -271,7 +277,7 @@ final class FakeRaftify implements AutoCloseable {
     // ---- the loop
 
     private void tick() {
-        if (!keepsLeader || leads()) {
+        if ((campaigns && !keepsLeader) || leads()) {
             raw.tick();
         }
     }

@@ -184,7 +184,11 @@ class RaftifyMemberTest {
         one.change(ConfChangeType.ADD_NODE, 2, address);
         // A ticket from who does not lead.
         Await.until("it follows", () -> two.leader() == 1);
-        Raft<String, Long, Journal> three = join("c", two);
+        // Late heartbeats must not cause an election.
+        one.setCampaigning(false);
+        two.setCampaigning(false);
+        Raft<String, Long, Journal> three =
+                cluster.start("c", builder -> builder.join(two.address()).electionTicks(50));
         assertThat(three.id()).isEqualTo(3);
         assertThat(three.propose("a").join()).isEqualTo(1);
         Cluster.handOver(three, 2);
@@ -200,6 +204,7 @@ class RaftifyMemberTest {
         // The fake has no pre-vote and a shorter timeout. With a shorter log, it would restart our timer for ever.
         same(three, two, "a", "b", "c", "d");
         one.close();
+        two.setCampaigning(true);
         // What is handed to a leader that is dying may be lost, and nobody knows.
         Await.until("another one leads", () -> three.leader().map(Member::id).orElse(1L) != 1);
         assertThat(three.propose("e").join()).isEqualTo(5);
@@ -299,14 +304,6 @@ class RaftifyMemberTest {
         a.propose("two").join();
         Await.until(
                 "b has applied both", () -> b.status().applied() >= a.status().applied());
-        for (String name : List.of("a", "b")) {
-            Await.until(
-                    "the removal is stored",
-                    () -> !ClusterIdentityFile.read(new FileDisk(), cluster.directory(name))
-                            .past()
-                            .removed()
-                            .isEmpty());
-        }
         // No entry says it any more, and no snapshot does.
         a.snapshot().join();
         b.snapshot().join();
