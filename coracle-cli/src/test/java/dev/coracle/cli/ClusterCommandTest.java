@@ -84,7 +84,7 @@ class ClusterCommandTest {
         // The number of entries that record outcomes depends on timing.
         assertThat(out.toString())
                 .contains("members of its cluster: 1", "done: start")
-                .containsPattern("last entry: term \\d+, index \\d+");
+                .containsPattern("last entry: term \\d+, index [5-7]\\b");
         try (Raft<String, Long, Counter> raft = start(directory)) {
             assertThat(raft.propose("two").join()).isEqualTo(2);
         }
