@@ -61,13 +61,22 @@ final class RocksDbImportCheck {
             }
         }
         String options = optionsOf(source);
-        if (!options.isEmpty()) {
-            requireLogs(source, names, options);
-            requireOneMergeOperator(options);
-            if (options.contains("TtlCompactionFilterFactory")) {
-                throw new IOException("it is a TtlDB, whose values end with a hidden timestamp, and whose rows would no"
-                        + " longer expire. Copy its rows into an ordinary database, and import that");
-            }
+        if (options.isEmpty()) {
+            throw new IOException("it has no OPTIONS file, which alone tells how to read its values and where its"
+                    + " write-ahead log is. Copy that file too. If it is lost, open and close a copy with RocksDB in"
+                    + " the same way as the application that wrote it, and import that");
+        }
+        if (options.contains("TtlCompactionFilter")) {
+            throw new IOException("it is a TtlDB, whose values end with a hidden timestamp, and whose rows would no"
+                    + " longer expire. Copy its rows into an ordinary database, and import that");
+        }
+        requireOneMergeOperator(options);
+        requireLogs(source, names, options);
+        // A plain RocksDB refuses a prepared transaction in the logs that it replays, but skips the flushed logs.
+        if (options.contains("allow_2pc=true")
+                && names.stream().filter(LOG.asMatchPredicate()).count() > 1) {
+            throw new IOException("it is a TransactionDB, whose older logs may hold prepared transactions. Open it,"
+                    + " finish those, flush all column families, and import a copy with only the newest .log file");
         }
     }
 
@@ -80,11 +89,12 @@ final class RocksDbImportCheck {
         if (!(isCheckpoint && hasLog) && directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {
             throw new IOException("its write-ahead log is in " + directory.group(1)
                     + ". Copy the database and all .log files into one directory, and import that. If this"
-                    + " directory already has them all, import a copy without the OPTIONS files");
+                    + " directory is a checkpoint or has them all, import a copy whose OPTIONS files lack the line"
+                    + " wal_dir");
         }
         if (!isCheckpoint && !hasLog) {
             throw new IOException("its write-ahead log is missing. Copy the .log files too. If all column families"
-                    + " were flushed, import a copy without the OPTIONS files");
+                    + " were flushed, import a copy with an empty file 0.log");
         }
     }
 
@@ -125,9 +135,9 @@ final class RocksDbImportCheck {
     private static void requireOneMergeOperator(String options) throws IOException {
         List<String> operators = mergeOperatorsIn(options);
         if (operators.size() > 1) {
-            throw new IOException("its column families have the merge operators " + operators
-                    + ", but a state machine has only one. Rewrite the merged values with put, and then import a copy"
-                    + " without the OPTIONS files");
+            throw new IOException(
+                    "its column families have the merge operators " + operators
+                            + ", but a state machine has only one. Copy its rows into a new database with put, and import that");
         }
     }
 }

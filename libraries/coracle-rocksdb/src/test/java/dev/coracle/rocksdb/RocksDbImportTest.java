@@ -44,10 +44,14 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DbPath;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.RemoveEmptyValueCompactionFilter;
 import org.rocksdb.RocksDB;
 import org.rocksdb.StringAppendOperator;
+import org.rocksdb.TransactionDB;
+import org.rocksdb.TransactionDBOptions;
 import org.rocksdb.TtlDB;
 import org.rocksdb.WALRecoveryMode;
+import org.rocksdb.WriteOptions;
 
 @Tag("slow")
 @Timeout(180)
@@ -349,6 +353,11 @@ class RocksDbImportTest {
         writeSource(options -> options);
         Files.delete(fileIn(source, ".log"));
         assertRefused("its write-ahead log is missing");
+        Path empty = Files.createFile(source.resolve("0.log"));
+        importState();
+        assertRestoredRows(ROWS / 2);
+        Files.delete(empty);
+        Files.delete(backup);
 
         Path wal = root.resolve("wal");
         try (Options options = new Options().setWalDir(wal.toString());
@@ -389,13 +398,61 @@ class RocksDbImportTest {
         assertRestoredRows(ROWS);
     }
 
-    @Test
-    void aDatabaseWithTimestampsInItsValuesIsRefused() throws Exception {
-        try (Options options = new Options().setCreateIfMissing(true);
-                TtlDB db = TtlDB.open(options, source.toString())) {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDatabaseWithTimestampsInItsValuesIsRefused(boolean hasFilter) throws Exception {
+        try (var filter = new RemoveEmptyValueCompactionFilter();
+                Options options = new Options().setCreateIfMissing(true);
+                TtlDB db = TtlDB.open(hasFilter ? options.setCompactionFilter(filter) : options, source.toString())) {
             db.put(bytes("a"), bytes("b"));
         }
         assertRefused("TtlDB");
+    }
+
+    @Test
+    void aDatabaseWithoutOptionsIsRefusedUntilItHasBeenOpened() throws Exception {
+        writeSource(options -> options);
+        for (Path file : sourceFiles().keySet()) {
+            if (file.getFileName().toString().startsWith("OPTIONS")) {
+                Files.delete(file);
+            }
+        }
+        assertRefused("no OPTIONS file");
+
+        RocksDB.open(source.toString()).close();
+        importState();
+        assertRestoredRows(ROWS);
+    }
+
+    @Test
+    void aTransactionThatWasPreparedBeforeAFlushIsNotLost() throws Exception {
+        try (Options options = new Options().setCreateIfMissing(true);
+                var transactions = new TransactionDBOptions();
+                var write = new WriteOptions();
+                var flush = new FlushOptions()) {
+            try (var db = TransactionDB.open(options, transactions, source.toString());
+                    var transaction = db.beginTransaction(write)) {
+                db.put(bytes("a"), bytes("b"));
+                transaction.setName("late");
+                transaction.put(bytes("prepared"), bytes("b"));
+                transaction.prepare();
+                db.flush(flush);
+                transaction.commit();
+            }
+            assertRefused("prepared transactions");
+
+            try (var db = TransactionDB.open(options, transactions, source.toString())) {
+                db.flush(flush);
+            }
+        }
+        List<Path> logs = sourceFiles().keySet().stream()
+                .filter(file -> file.toString().endsWith(".log"))
+                .toList();
+        for (Path log : logs.subList(0, logs.size() - 1)) {
+            Files.delete(log);
+        }
+        importState();
+        assertRestoredRows(2);
     }
 
     @Test
