@@ -363,7 +363,7 @@ class CallTest {
 
     @Test
     void requestsHaveStableBytes() {
-        CallRequest request = new CallRequest(77, 1, 7, Bytes.of((byte) 1, (byte) 2));
+        CallRequest request = new CallRequest(77, 1, 7, Bytes.of((byte) 1, (byte) 2), "");
         assertThat(CallRequest.CODEC.encode(request)).containsExactly(8, 77, 16, 1, 24, 7, 34, 2, 1, 2, 48, 11);
     }
 

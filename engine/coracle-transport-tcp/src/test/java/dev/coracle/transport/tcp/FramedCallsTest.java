@@ -418,7 +418,7 @@ class FramedCallsTest {
             String address = "127.0.0.1:" + port.getLocalPort();
             CompletableFuture<byte[]> reply = call(client, address, ECHO, bytes("x"), LONG);
             try (Socket node = port.accept()) {
-                byte[] greeting = CallPart.CODEC.encode(List.of(CallPart.greeting(MAX_FRAME_BYTES)));
+                byte[] greeting = CallPart.CODEC.encode(List.of(CallPart.greeting(MAX_FRAME_BYTES, false)));
                 node.getOutputStream().write(FrameConnectionTest.conversation(new byte[0], greeting));
                 assertThat(client.isReceiving(address, LONG)).isFalse();
 
@@ -489,7 +489,7 @@ class FramedCallsTest {
         Mutations mutations = new Mutations("requests in frames", 20_261_224);
         String address = node("127.0.0.1:0").boundAddress();
         TcpClient client = client(address);
-        CallRequest hello = new CallRequest(TcpTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello")));
+        CallRequest hello = new CallRequest(TcpTransportTest.CLUSTER, 0, ECHO, Bytes.of(bytes("hello")), "");
         byte[] request = CallRequest.CODEC.encode(hello);
         byte[] sound = FrameConnectionTest.conversation(
                 FrameConnection.CALLS,

@@ -171,8 +171,8 @@ class HostTransportTest {
         Host a = new Host(1);
         a.attach(7);
         try (RawPeer peer = new RawPeer(security, a.transport.boundAddress(), FrameConnection.CALLS)) {
-            byte[] request = CallRequest.CODEC.encode(new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY));
-            peer.send(CallPart.CODEC.encode(List.of(CallPart.greeting(1 << 20))))
+            byte[] request = CallRequest.CODEC.encode(new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY, ""));
+            peer.send(CallPart.CODEC.encode(List.of(CallPart.greeting(1 << 20, false))))
                     .send(CallPart.CODEC.encode(List.of(CallPart.request(1, request))));
             RecordingInbound.next(peer.answers);
             assertThat(CallPart.CODEC

@@ -64,7 +64,7 @@ class HostileStreamsTest {
     }
 
     private static SnapshotHead head() {
-        return new SnapshotHead(handshake(2), install(2, 1), DATA.length);
+        return new SnapshotHead(handshake(2), install(2, 1), DATA.length, 0);
     }
 
     private static SnapshotChunk end() {
@@ -99,12 +99,12 @@ class HostileStreamsTest {
         mutate(mutations, SnapshotChunk.CODEC, end());
         mutate(mutations, HandshakeReply.CODEC, new HandshakeReply(Verdict.refused(RefusalCode.CLUSTER, "no"), 7));
         mutate(mutations, SnapshotReply.CODEC, new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 7), 3, 4));
-        mutate(mutations, CallRequest.CODEC, new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA)));
+        mutate(mutations, CallRequest.CODEC, new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA), ""));
         CallRequest request = new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA), "store");
         mutate(
                 mutations,
                 RequestBatchCodec.CODEC,
-                List.of(request, request, new CallRequest(CLUSTER + 1, 2, 4, Bytes.EMPTY)));
+                List.of(request, request, new CallRequest(CLUSTER + 1, 2, 4, Bytes.EMPTY, "")));
         mutate(
                 mutations,
                 CallPart.CODEC,

@@ -139,7 +139,7 @@ class LimitsTest {
         Socket socket = keep(security.connect(address));
         socket.getOutputStream().write(FrameConnection.CALLS);
         send(socket, CallPart.request(16 << 20, NOTHING));
-        send(socket, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, ECHO, Bytes.EMPTY))));
+        send(socket, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, ECHO, Bytes.EMPTY, ""))));
         DataInputStream in = new DataInputStream(socket.getInputStream());
         for (int i = 0; i < 2; i++) {
             assertThat(in.read()).isZero();
@@ -268,7 +268,7 @@ class LimitsTest {
         String address = node(config(2).maxAnswerBytes(1 << 20)).boundAddress();
         TcpClient client = connected(client(), address);
         Socket stalled = framedSocket(address);
-        send(stalled, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, WAIT, Bytes.EMPTY))));
+        send(stalled, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, WAIT, Bytes.EMPTY, ""))));
         RecordingInbound.next(waiting).answer(new byte[15 << 20]);
 
         assertOverloaded(client.call(address, QUERY, NOTHING, LONG), "bytes of replies");

@@ -154,7 +154,7 @@ class PeerProtocolTest {
 
         Message.InstallSnapshot install = install(node, 1);
         RawPeer snapshot = peer(transport, FrameConnection.SNAPSHOT)
-                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, install, 0)));
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, install, 0, 0)));
         assertThat(snapshot.snapshotAnswer().handshake().verdict()).isEqualTo(Verdict.refused(code, text));
     }
 
@@ -382,9 +382,10 @@ class PeerProtocolTest {
         RecordingInbound.next(refusals.connected);
         a.send(0, append(1, 2, 5, new byte[1 << 20]));
         assertThat(RecordingInbound.next(inbound.unreachable)).isEqualTo(2);
-        a.send(0, append(1, 2, Long.MAX_VALUE, new byte[a.maxEntryBytes()]));
+        int longest = (1 << 20) - 2 * Batch.OVERHEAD_BYTES;
+        a.send(0, append(1, 2, Long.MAX_VALUE, new byte[longest]));
         a.flush();
-        assertThat(receiving.next().entries().get(0).payloadSize()).isEqualTo(a.maxEntryBytes());
+        assertThat(receiving.next().entries().get(0).payloadSize()).isEqualTo(longest);
     }
 
     @Test
@@ -429,7 +430,7 @@ class PeerProtocolTest {
 
     private RawPeer announce(TcpTransport transport, long size) {
         return peer(transport, FrameConnection.SNAPSHOT)
-                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake(), install(2, 1), size)));
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake(), install(2, 1), size, 0)));
     }
 
     private RawPeer snapshot(TcpTransport transport, long size) throws Exception {
@@ -524,7 +525,7 @@ class PeerProtocolTest {
         RawPeer first = snapshot(transport, 2);
         Handshake other = new Handshake(Handshake.VERSION, CLUSTER, 0, 3, 1003, 1, "", List.of(), "", "");
         RawPeer second = peer(transport, FrameConnection.SNAPSHOT)
-                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(other, install(3, 1), 2, 0)));
         assertThat(second.end().code()).isEqualTo(StatusCode.RESOURCE_EXHAUSTED);
         first.send(chunk(0, (byte) 1, (byte) 2)).send(end(2, (byte) 1, (byte) 2));
         assertHolds(first, (byte) 1, (byte) 2);

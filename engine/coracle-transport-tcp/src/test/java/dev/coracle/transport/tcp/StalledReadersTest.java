@@ -37,9 +37,9 @@ class StalledReadersTest {
         new Random(SEED).nextBytes(response);
         byte[] conversation = FrameConnectionTest.conversation(
                 FrameConnection.CALLS,
-                CallPart.CODEC.encode(List.of(CallPart.greeting(16 << 20))),
-                CallPart.CODEC.encode(
-                        List.of(CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, 0, Bytes.EMPTY))))));
+                CallPart.CODEC.encode(List.of(CallPart.greeting(16 << 20, false))),
+                CallPart.CODEC.encode(List.of(
+                        CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, 0, Bytes.EMPTY, ""))))));
         try (TcpTransport node = TcpTransport.bind(security.config(1, "127.0.0.1:0", new MemorySnapshotStore())
                 .callHandler((from, kind, request, responder) -> responder.answer(response))
                 .build())) {

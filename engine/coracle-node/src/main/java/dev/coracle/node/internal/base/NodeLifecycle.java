@@ -30,10 +30,6 @@ public final class NodeLifecycle {
     private volatile Failure stoppedFailure = RequestFailureFactory.of(Failure.Kind.STOPPED, "the node has stopped");
     private volatile boolean stopped;
 
-    public NodeLifecycle(long id) {
-        this(id, "");
-    }
-
     /**
      * Creates the lifecycle of a running node.
      *

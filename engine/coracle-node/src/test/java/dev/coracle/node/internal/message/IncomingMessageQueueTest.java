@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Notes on their way to the loop. */
 class IncomingMessageQueueTest {
     private final IncomingMessageQueue inbox =
-            new IncomingMessageQueue(settings(), ByteBudget.Share.UNLIMITED, new NodeLifecycle(1));
+            new IncomingMessageQueue(settings(), ByteBudget.Share.UNLIMITED, new NodeLifecycle(1, ""));
 
     private static NodeSettings settings() {
         NodeSettings settings = new NodeSettings();

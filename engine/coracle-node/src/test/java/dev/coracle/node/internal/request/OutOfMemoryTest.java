@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class OutOfMemoryTest {
     private static final int WITHOUT_MEMORY = 3;
 
-    private final NodeLifecycle lifecycle = new NodeLifecycle(1);
+    private final NodeLifecycle lifecycle = new NodeLifecycle(1, "");
     private final OutOfMemoryError error = new OutOfMemoryError("of this test");
     private final List<Object> told = new ArrayList<>();
     private int attempts;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RequestQueueTest {
-    private final NodeLifecycle lifecycle = new NodeLifecycle(1);
+    private final NodeLifecycle lifecycle = new NodeLifecycle(1, "");
     private final RecordingReply reply = new RecordingReply();
 
     @Test
@@ -37,7 +37,7 @@ class RequestQueueTest {
     @Test
     void everyRequestEndsOnceWhenTheNodeStopsMeanwhile() throws InterruptedException {
         for (int round = 0; round < 200; round++) {
-            NodeLifecycle stopping = new NodeLifecycle(1);
+            NodeLifecycle stopping = new NodeLifecycle(1, "");
             RequestQueue queue = new RequestQueue(1024, 1 << 20, ByteBudget.Share.UNLIMITED, stopping);
             AtomicInteger ends = new AtomicInteger();
             Reply<@Nullable Object> counting = new Reply<>() {

@@ -105,8 +105,8 @@ class StorageWriterTest {
     private final SpscAtomicArrayQueue<LogWriteTask> finished = new SpscAtomicArrayQueue<>(16);
     private final AtomicLong releasableIndex = new AtomicLong();
     private int wakeUps;
-    private final StorageWriter writer =
-            new StorageWriter(settings(), log, work, finished, releasableIndex, new NodeLifecycle(1), () -> wakeUps++);
+    private final StorageWriter writer = new StorageWriter(
+            settings(), log, work, finished, releasableIndex, new NodeLifecycle(1, ""), () -> wakeUps++);
 
     private static NodeSettings settings() {
         NodeSettings settings = new NodeSettings();

@@ -112,7 +112,7 @@ class UnaryCallsTest {
     }
 
     private static byte[] request() {
-        return CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, ECHO, Bytes.of(DATA)));
+        return CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, ECHO, Bytes.of(DATA), ""));
     }
 
     private static void assertFails(CompletableFuture<byte[]> call, CallException.Kind kind, String text) {
@@ -347,7 +347,7 @@ class UnaryCallsTest {
         for (Call call : List.of(
                 new Call(
                         GrpcMethods.CALL,
-                        List.of(CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA))))),
+                        List.of(CallRequest.CODEC.encode(new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA), "")))),
                 new Call(
                         RaftServiceMethods.SEND_MESSAGE,
                         List.of(EtcdCodec.INSTANCE.messages().encode(append(2, 1, 10, DATA)))),

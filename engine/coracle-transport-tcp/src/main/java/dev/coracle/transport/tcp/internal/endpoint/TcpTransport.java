@@ -39,7 +39,6 @@ import dev.coracle.transport.tcp.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.tcp.internal.support.NetworkThreads;
 import dev.coracle.transport.tcp.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.tcp.internal.support.TransportLogging;
-import dev.coracle.transport.tcp.internal.wire.Batch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -205,14 +204,6 @@ public final class TcpTransport implements Transport {
     /** Returns the {@code host:port} address on which this transport listens, with the port that was actually bound. */
     public String boundAddress() {
         return new HostPort(config.listenAddress.host(), server.port()).toString();
-    }
-
-    /**
-     * Returns the maximum combined size of a log entry's data and context that this transport can carry. Larger entries
-     * must be rejected when they are proposed.
-     */
-    public int maxEntryBytes() {
-        return config.maxFrameBytes - 2 * Batch.OVERHEAD_BYTES;
     }
 
     /**

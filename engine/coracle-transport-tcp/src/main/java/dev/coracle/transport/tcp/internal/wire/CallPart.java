@@ -72,12 +72,9 @@ public record CallPart(
      * Creates the first message that each side sends on a connection. It announces the side's maximum frame size and
      * its support for bundles (batches of requests). Its text is a line break, so that an HTTP server at a mistaken address
      * responds instead of waiting for the end of a request line.
+     *
+     * @param keepalives whether to request or promise keepalives, which are empty frames. It is sent as {@code refused}
      */
-    public static CallPart greeting(int maxFrameBytes) {
-        return greeting(maxFrameBytes, false);
-    }
-
-    /** Creates a greeting that, in the field {@code refused}, may request or promise keepalives, which are empty frames. */
     public static CallPart greeting(int maxFrameBytes, boolean keepalives) {
         return new CallPart(maxFrameBytes, BUNDLE, keepalives, "\r\n\r\n", NO_BYTES, List.of(), NO_RELEASE);
     }

@@ -18,11 +18,6 @@ import java.io.IOException;
  * @param clusterKind the kind of application that the cluster must run, or an empty string to accept any
  */
 public record CallRequest(long clusterId, long from, int kind, Bytes payload, String clusterKind) {
-    /** Creates a request that does not require the target cluster to run a particular kind of application. */
-    public CallRequest(long clusterId, long from, int kind, Bytes payload) {
-        this(clusterId, from, kind, payload, "");
-    }
-
     /** Whether both requests come from the same caller, and are meant for the same cluster. */
     public boolean hasSameParties(CallRequest other) {
         return clusterId == other.clusterId && from == other.from && clusterKind.equals(other.clusterKind);

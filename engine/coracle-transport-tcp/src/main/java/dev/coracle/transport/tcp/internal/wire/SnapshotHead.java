@@ -18,11 +18,6 @@ import org.jspecify.annotations.Nullable;
  *     handshake contains the group ID
  */
 public record SnapshotHead(Handshake handshake, Message message, long sizeBytes, long group) {
-    /** Creates the first message of a snapshot transfer between nodes that have only one Raft group. */
-    public SnapshotHead(Handshake handshake, Message message, long sizeBytes) {
-        this(handshake, message, sizeBytes, 0);
-    }
-
     /**
      * The codec for a {@code SnapshotHead}. It encodes the Raft message with the given message codec, which determines
      * the wire format (dialect).

@@ -95,7 +95,7 @@ class OutgoingCallsTest {
     }
 
     private CompletableFuture<byte[]> add(int kind, int bytes, long timeoutNanos, boolean inBundle) {
-        return calls.add(new CallRequest(7, 0, kind, Bytes.of(new byte[bytes])), timeoutNanos, inBundle);
+        return calls.add(new CallRequest(7, 0, kind, Bytes.of(new byte[bytes]), ""), timeoutNanos, inBundle);
     }
 
     private CompletableFuture<byte[]> send(int kind) {
@@ -321,7 +321,7 @@ class OutgoingCallsTest {
         List<CallRequest> requests = List.of(
                 new CallRequest(7, 2, 5, Bytes.of((byte) 1), "store"),
                 new CallRequest(7, 2, 20, Bytes.of((byte) 2), "store"),
-                new CallRequest(8, 2, 5, Bytes.of((byte) 3)));
+                new CallRequest(8, 2, 5, Bytes.of((byte) 3), ""));
 
         assertThat(HexFormat.of().formatHex(RequestBatchCodec.CODEC.encode(requests)))
                 .as("each section ends with the level")
@@ -337,11 +337,11 @@ class OutgoingCallsTest {
     void anUnknownClusterIdRetiresAConnectionUnlessItServesSeveralGroups(long secondClusterId, boolean retires) {
         var unused = send(1);
         answer(1);
-        unused = calls.add(new CallRequest(secondClusterId, 0, 2, Bytes.EMPTY), LONG_NANOS, true);
+        unused = calls.add(new CallRequest(secondClusterId, 0, 2, Bytes.EMPTY, ""), LONG_NANOS, true);
         timers.pass(0);
         answer(2);
 
-        CompletableFuture<byte[]> unknown = calls.add(new CallRequest(9, 0, 3, Bytes.EMPTY), LONG_NANOS, true);
+        CompletableFuture<byte[]> unknown = calls.add(new CallRequest(9, 0, 3, Bytes.EMPTY, ""), LONG_NANOS, true);
         timers.pass(0);
         CallStatus refusal = StatusCode.FAILED_PRECONDITION.withText("cluster: it is 7 here, the caller has 9");
         receive(CallPart.reply(numbers.get(3), refusal, true, null));
@@ -355,7 +355,7 @@ class OutgoingCallsTest {
         ready = false;
         for (int i = 0; i < clusterIds.length; i++) {
             var unused = calls.add(
-                    new CallRequest(clusterIds[i], 0, first + i, Bytes.of(new byte[bytes])), LONG_NANOS, true);
+                    new CallRequest(clusterIds[i], 0, first + i, Bytes.of(new byte[bytes]), ""), LONG_NANOS, true);
         }
         ready = true;
         calls.resume();
@@ -407,14 +407,15 @@ class OutgoingCallsTest {
 
     @Test
     void aBundleWithTooManyRequestsIsMalformed() {
-        byte[] bytes = RequestBatchCodec.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY)));
+        byte[] bytes =
+                RequestBatchCodec.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY, "")));
         assertThatThrownBy(() -> RequestBatchCodec.CODEC.decode(bytes))
                 .hasMessageContaining("more than 1024 in one bundle");
     }
 
     @Test
     void aBundleIsAloneInItsFrame() {
-        CallPart bundle = CallPart.bundle(1024, List.of(new CallRequest(7, 2, 5, Bytes.EMPTY)));
+        CallPart bundle = CallPart.bundle(1024, List.of(new CallRequest(7, 2, 5, Bytes.EMPTY, "")));
         CallPart plain = CallPart.request(1, new byte[1]);
         for (List<CallPart> frame : List.of(List.of(bundle, bundle), List.of(bundle, plain), List.of(plain, bundle))) {
             assertThatThrownBy(() -> CallPart.CODEC.decode(CallPart.CODEC.encode(frame)))

@@ -13,7 +13,7 @@ class IncomingSnapshotTest {
     @Test
     void aNewTransferDoesNotCountAsInterrupted() {
         var head = new SnapshotHead(
-                new Handshake(1, 77, 0, 1, 1001, 2, "", List.of(), "", ""), TransportContract.install(1, 2), 10);
+                new Handshake(1, 77, 0, 1, 1001, 2, "", List.of(), "", ""), TransportContract.install(1, 2), 10, 0);
 
         assertThat(new IncomingSnapshot(null, null, null, head, ended -> {}).isWaiting())
                 .isFalse();

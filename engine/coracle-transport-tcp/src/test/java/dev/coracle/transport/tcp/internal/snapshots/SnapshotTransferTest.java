@@ -113,7 +113,7 @@ class SnapshotTransferTest {
         opened.add(peer);
         Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "", List.of(), "", "");
         Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
-        return peer.send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, message, size)));
+        return peer.send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, message, size, 0)));
     }
 
     private RawPeer announce(TcpTransport to, long size) {
