@@ -131,10 +131,7 @@ final class RaftNodeRunner {
         if (founds && !settings.group.isEmpty()) {
             stores.machine().onFoundingOnHost();
         }
-        if (!settings.isOnDisk()
-                && !settings.isHost()
-                && settings.deciding() == null
-                && !settings.kind.equals(ApplicationKindCompatibility.STORE)) {
+        if (!settings.isOnDisk() && settings.appliesApplicationRules()) {
             // A refused stub's copy of the initial state must not reach the corrected state machine.
             replica.stubs().watch(settings.machine, !founds ? null : marker == null ? () -> {} : marker::create);
         }

@@ -1,7 +1,6 @@
 package dev.coracle.internal.assembly.member;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.records.ClientSchema;
 import dev.coracle.internal.foundation.records.RecordCodecScope;
@@ -50,9 +49,8 @@ final class SchemaComponents {
                 context.storage().schemaFile(),
                 settings.commands,
                 settings.machine.getClass().getClassLoader());
-        boolean isApplication = !settings.isHost()
-                && !settings.kind.equals(ApplicationKindCompatibility.STORE)
-                && !VersionedByOwner.isTypeOf(settings.commands);
+        boolean isApplication =
+                !settings.isHost() && !settings.isStore() && !VersionedByOwner.isTypeOf(settings.commands);
         storedRecords = isApplication ? member::onStoredUse : RecordCodecScope.Listener.NONE;
         exchanges = isApplication && context.identity().dialect() == Dialect.NATIVE;
         gate = new CommandSchemaGate(

@@ -393,6 +393,18 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         return kind.equals(ApplicationKindCompatibility.HOST);
     }
 
+    public boolean isStore() {
+        return kind.equals(ApplicationKindCompatibility.STORE);
+    }
+
+    /**
+     * Returns whether the application's code applies the log. The rules of the catalogue and the store are Coracle's
+     * own, and a deciding state machine runs the application's rules only on the leader.
+     */
+    public boolean appliesApplicationRules() {
+        return !isHost() && !isStore() && deciding() == null;
+    }
+
     /** Returns whether the cluster regards the state as being on disk, which means that its snapshots are checkpoints. */
     public boolean isOnDisk() {
         return usesCheckpoints(applied);

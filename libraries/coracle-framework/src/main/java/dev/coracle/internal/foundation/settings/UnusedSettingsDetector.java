@@ -1,6 +1,5 @@
 package dev.coracle.internal.foundation.settings;
 
-import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +30,7 @@ public final class UnusedSettingsDetector {
         if (replica.replicas > 0) {
             hasReplicas = true;
         }
-        if (replica.keepKeys.equals(host.keepKeys) && !replica.kind.equals(ApplicationKindCompatibility.STORE)) {
+        if (replica.keepKeys.equals(host.keepKeys) && !replica.isStore()) {
             takesKeepKeys = true;
         }
         return replica;
@@ -70,13 +69,13 @@ public final class UnusedSettingsDetector {
         if (member.id != 0 && member.mode instanceof MemberConfiguration.Mode.Join) {
             found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
         }
-        if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.keepKeysGiven) {
+        if (member.isStore() && member.keepKeysGiven) {
             found.add(warning(member, "keepKeys", "a store's commands have no idempotency keys"));
         }
-        if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.maxEffectBytes != 0) {
+        if (member.isStore() && member.maxEffectBytes != 0) {
             found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));
         }
-        if (member.kind.equals(ApplicationKindCompatibility.STORE)) {
+        if (member.isStore()) {
             found.addAll(member.storeOverrides.warnings());
         }
         return found;

@@ -112,7 +112,7 @@ public final class GroupRecoverer {
         }
 
         CompletableFuture<?> ask(long id, Duration timeout) {
-            String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
+            String address = contacts.addressOrEmpty(id);
             CompletableFuture<ReplicaRecoveryInfo> answer = id == host
                     ? own.factsOf(group, timeout.toNanos() / 2)
                     : REPLICA_FACTS.call(

@@ -10,7 +10,6 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +53,7 @@ public final class LeaderRebalanceResultCollector {
      * included. If the host is unreachable, it is assumed to lead no group, and no error is reported.
      */
     public void ask(ProcessWideServices root, long host, long leftNanos) {
-        String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
+        String address = root.contacts().addressOrEmpty(host);
         long nanos = RetryingRequest.forwardedTimeout(leftNanos);
         var request = new HostRpcs.Balance(RetryingRequest.forwardedTimeout(nanos), true);
         var unused = HostRpcs.BALANCE_LEADERS

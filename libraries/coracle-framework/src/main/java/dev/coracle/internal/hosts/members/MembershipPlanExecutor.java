@@ -20,7 +20,6 @@ import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -149,7 +148,7 @@ final class MembershipPlanExecutor {
             return;
         }
         long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
-        String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
+        String address = local.contacts().addressOrEmpty(target.memberId());
         var request = MemberRpcs.AwaitApplied.at(
                 target.memberId(), local.node().view().commit(), nanos);
         var unused = local.call(MemberRpcs.AWAIT_APPLIED, address, request, Duration.ofNanos(nanos))

@@ -4,7 +4,6 @@ import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.requests.local.GroupAddressBook;
-import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,7 @@ record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata metadata) implem
     public SortedMap<Long, String> recorded() {
         SortedMap<Long, String> addresses = MemberIds.byId();
         for (ReplicaMetadata replica : metadata.replicas()) {
-            addresses.put(replica.memberId(), Objects.requireNonNullElse(addressOf(replica.memberId()), ""));
+            addresses.put(replica.memberId(), addressOrEmpty(replica.memberId()));
         }
         return addresses;
     }

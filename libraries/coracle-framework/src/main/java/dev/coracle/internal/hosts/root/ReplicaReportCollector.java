@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +52,7 @@ public record ReplicaReportCollector(
     private CompletableFuture<List<ReplicaReport>> ask(long id, Duration timeout) {
         return id == host
                 ? own.apply(timing.nanoTime() + timeout.toNanos())
-                : HostStatusRpc.ask(caller, 0, id, Objects.requireNonNullElse(contacts.addressOf(id), ""), timeout)
+                : HostStatusRpc.ask(caller, 0, id, contacts.addressOrEmpty(id), timeout)
                         .thenApply(HostStatusRpc.Content::replicas);
     }
 

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -121,7 +120,7 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     private CompletableFuture<Set<String>> typesOf(long voter) {
-        return HostStatusRpc.ask(caller, 0, voter, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
+        return HostStatusRpc.ask(caller, 0, voter, contacts.addressOrEmpty(voter), timeout)
                 .thenApply(reply -> reply.status().groups().stream()
                         .filter(group -> provesType(group))
                         .map(GroupStatus::type)

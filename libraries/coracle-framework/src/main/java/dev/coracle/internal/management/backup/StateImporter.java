@@ -5,7 +5,6 @@ import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.foundation.application.ApplicationCodeInvoker;
 import dev.coracle.internal.foundation.application.ResettableStateMachine;
-import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.GroupMemberIdentity;
 import dev.coracle.internal.foundation.base.MemberIds;
 import dev.coracle.internal.foundation.records.ClassSchemas;
@@ -42,7 +41,7 @@ public record StateImporter(MemberConfiguration<?, ?, ?> settings, World world) 
     private static final SnapshotMetadata START = new SnapshotMetadata(1, 1, ConfState.ofVoters(MEMBER));
 
     public void run(Path source, Path backup) throws IOException {
-        if (settings.kind.equals(ApplicationKindCompatibility.STORE) || settings.deciding() != null) {
+        if (settings.isStore() || settings.deciding() != null) {
             throw new IllegalStateException("the store and entities cannot import a state; write to them instead");
         }
         if (Files.exists(backup)) {

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -74,7 +73,7 @@ public record ReachabilityProbe(
         return RPC.call(
                         caller,
                         0,
-                        addressOf(id),
+                        contacts.addressOrEmpty(id),
                         new Request(suspects, id),
                         timeout().multipliedBy(3))
                 .whenComplete((result, error) -> {
@@ -91,7 +90,7 @@ public record ReachabilityProbe(
         CompletableFuture<?>[] calls = suspects.stream()
                 .distinct()
                 .map(id -> MemberRpcs.IDENTIFY
-                        .call(caller, 0, addressOf(id), VoidResult.DONE, timeout())
+                        .call(caller, 0, contacts.addressOrEmpty(id), VoidResult.DONE, timeout())
                         // Record who responded, because another member may have taken over the address.
                         .thenAccept(found -> reached.add(found.id())))
                 .toArray(CompletableFuture<?>[]::new);
@@ -114,10 +113,6 @@ public record ReachabilityProbe(
                                 && !WarningClassifier.storesNothing(status.warnings())),
                         failure -> caughtUp.complete(false)));
         return caughtUp;
-    }
-
-    private String addressOf(long id) {
-        return Objects.requireNonNullElse(contacts.addressOf(id), "");
     }
 
     private Duration timeout() {

@@ -20,7 +20,6 @@ import dev.coracle.raft.ConfState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -45,7 +44,7 @@ public record RemoveLostHostTask(long id) implements DeclaredTask<RemoveLostHost
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
-        String address = Objects.requireNonNullElse(local.contacts().addressOf(id), "");
+        String address = local.contacts().addressOrEmpty(id);
         long nanos =
                 Math.max(1, Math.min(PROBE_NANOS, (deadlineNanos - local.clock().nanoTime()) / 2));
         var unused = local.call(MemberRpcs.IDENTIFY, address, VoidResult.DONE, Duration.ofNanos(nanos))

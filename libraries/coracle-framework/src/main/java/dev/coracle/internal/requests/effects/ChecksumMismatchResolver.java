@@ -190,7 +190,7 @@ public final class ChecksumMismatchResolver {
 
     private void ask(Poll poll, long voter) {
         MemberTiming timing = proposals.timing();
-        String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
+        String address = contacts.addressOrEmpty(voter);
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
         var request = MemberRpcs.AwaitApplied.at(voter, poll.mismatch.latestIndex(), timeout.toNanos());
         // Ignore a failure of this request, because the next poll asks the voter again.

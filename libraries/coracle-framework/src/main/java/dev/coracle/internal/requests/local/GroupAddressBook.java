@@ -1,6 +1,7 @@
 package dev.coracle.internal.requests.local;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,11 @@ public interface GroupAddressBook {
     /** Returns a member's address, or null if unknown. */
     @Nullable
     String addressOf(long id);
+
+    /** Returns a member's address, or an empty string if it is unknown. A call to the empty address fails. */
+    default String addressOrEmpty(long id) {
+        return Objects.requireNonNullElse(addressOf(id), "");
+    }
 
     /**
      * Returns the members' addresses that are stored outside the Raft log, and so are available before the log is

@@ -8,7 +8,6 @@ import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
-import dev.coracle.internal.foundation.base.ApplicationKindCompatibility;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.base.GroupNames;
 import dev.coracle.internal.foundation.base.MemberLogger;
@@ -64,12 +63,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         detector = new EffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLogger(settings.group);
-        // The rules of the catalogue and the store are Coracle's own, and change only with the level. A deciding state
-        // machine runs the application's rules only on the leader.
-        boolean hasOwnRules = !settings.isHost()
-                && !settings.kind.equals(ApplicationKindCompatibility.STORE)
-                && settings.deciding() == null;
-        outcomes = new OutcomeDivergenceDetector(hasOwnRules, agreements, log);
+        outcomes = new OutcomeDivergenceDetector(settings.appliesApplicationRules(), agreements, log);
         keys = new IdempotentCommandApplier<>(state, settings.results, log);
         names = settings.names;
         active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
