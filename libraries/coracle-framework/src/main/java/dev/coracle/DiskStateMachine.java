@@ -68,8 +68,8 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * during this call, and the member syncs the files afterward.
      *
      * <p>File names must be printable ASCII without colons or backslashes, and must not be {@code .coracle-copies}.
-     * Empty directories are not preserved, and a checkpoint needs at least one file if the working directory has data. Anything that this method throws, even an {@link Error}, fails only this
-     * snapshot.
+     * Empty directories are not preserved, and a checkpoint needs at least one file if the working directory has data.
+     * Anything that this method throws, even an {@link Error}, fails only this snapshot.
      */
     void checkpoint(Path target) throws Exception;
 

@@ -114,7 +114,10 @@ public final class EtcdServer implements AutoCloseable {
             return this;
         }
 
-        /** Enables mutual TLS on the {@code https} URLs, with the credentials of {@link TlsFiles} or {@link dev.coracle.TlsManagers}. */
+        /**
+         * Enables mutual TLS on the {@code https} URLs, with the credentials of {@link TlsFiles} or
+         * {@link dev.coracle.TlsManagers}.
+         */
         public Builder tls(TlsCredentials credentials) {
             return tls(GrpcCredentials.forServer(Objects.requireNonNull(credentials, "credentials")));
         }

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A disagreement between two groups about which messages have been delivered from one to the other. A gap arises when a
- * restore or recovery has rolled back one of the groups, or when the recipient was deleted while it could not respond. Further messages between the two groups wait until an operator
- * calls {@link EffectsControl#acceptGap}.
+ * restore or recovery has rolled back one of the groups, or when the recipient was deleted while it could not respond.
+ * Further messages between the two groups wait until an operator calls {@link EffectsControl#acceptGap}.
  */
 public final class Gap {
     private final String sender;

@@ -250,7 +250,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /**
      * Writes several changes atomically. The batch also offers further operations, such as {@code deleteRange}. A
-     * {@code singleDelete} is written as an ordinary deletion. For other column families than the default, use a
+     * {@code singleDelete} is written as an ordinary deletion. For column families other than the default, use a
      * {@link #transaction}.
      *
      * @throws IllegalArgumentException if a range ends before it starts, or if the database's options do not allow a

@@ -22,7 +22,8 @@ public final class ResolvedJars {
     private ResolvedJars() {}
 
     /**
-     * Returns a module's own jar and those of its required runtime dependencies. Skips the calling test if the module has not been packaged.
+     * Returns a module's own jar and those of its required runtime dependencies. Skips the calling test if the module
+     * has not been packaged.
      *
      * @param folder the module's folder, such as {@code libraries/coracle-store}
      */

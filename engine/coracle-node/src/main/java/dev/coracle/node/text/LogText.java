@@ -5,7 +5,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Examines the application's text and exceptions, and makes them safe to log. They may quote a caller's input, which could forge a line. */
+/**
+ * Examines the application's text and exceptions, and makes them safe to log. They may quote a caller's input, which
+ * could forge a line.
+ */
 public final class LogText {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 

@@ -60,7 +60,10 @@ public final class GrpcClient implements AutoCloseable {
         }
     }
 
-    /** Opens a client like {@link #open(long, ChannelCredentials)}, with the credentials of {@code TlsFiles} or {@code TlsManagers}. */
+    /**
+     * Opens a client like {@link #open(long, ChannelCredentials)}, with the credentials of {@code TlsFiles} or
+     * {@code TlsManagers}.
+     */
     public static GrpcClient open(long clusterId, TlsCredentials credentials) {
         return open(clusterId, GrpcCredentials.forChannel(Objects.requireNonNull(credentials, "credentials")));
     }

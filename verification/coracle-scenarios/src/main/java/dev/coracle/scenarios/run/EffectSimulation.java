@@ -48,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Even seeds run single members, odd seeds run hosts, and a quarter of the seeds keep the state on disk. The
  * members' wall clocks differ by seconds. A third of the seeds have capacity for only twenty effects, and end with a
- * cycle of full groups. Half of those run a {@link ShrinkingKeyWorkload} during the faults. Half of the seeds continue after a restore of an older state.
+ * cycle of full groups. Half of those run a {@link ShrinkingKeyWorkload} during the faults. Half of the seeds continue
+ * after a restore of an older state.
  */
 public final class EffectSimulation implements SeededSimulationRun {
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);

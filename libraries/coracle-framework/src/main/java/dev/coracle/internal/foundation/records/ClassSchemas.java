@@ -91,7 +91,7 @@ public final class ClassSchemas {
     }
 
     private static boolean isGone(CodecSchema written, CodecSchema.Part codec, Class<?> reader) {
-        // The roles of declared codecs are no class names, and have no successors.
+        // The roles of declared codecs are not class names, and have no successors.
         return !CodecSchema.isRole(codec.name())
                 && load(new CodecSchema(List.of(codec), written.types()), reader.getClassLoader())
                         .isEmpty();

@@ -142,9 +142,8 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns the level in the encoding of level 3, which has only the levels 1
-     * to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
-     * otherwise the level capped at 3.
+     * Returns the level in the encoding of level 3, which has only the levels 1 to 3, and uses 4 to mean a disk-based
+     * state machine. The result is therefore 4 if {@code onDisk} is true, and otherwise the level capped at 3.
      */
     private int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);

@@ -86,7 +86,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             return choose(attempt, nowNanos, group);
         } else if (task instanceof RaiseMinimumVersionTask || local.settings().service != null) {
             // Encode the task and send it to the local replica, as a remote client would. Two cases need this: a
-            // REQUIRE_VERSION task gets its dependencies from the decoder, and a built-in service such as the store
+            // RaiseMinimumVersionTask gets its handler from the receiver, and a built-in service such as the store
             // validates commands on the receiving side.
             return toHost(ownHost, peers.local(), group, true);
         }

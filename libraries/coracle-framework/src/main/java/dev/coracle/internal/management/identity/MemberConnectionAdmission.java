@@ -218,8 +218,8 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     /**
-     * Responds to a {@code PRESENCE} call, with which a process that has an empty data directory asks whether a cluster
-     * already exists.
+     * Responds to {@link BootstrapProbeResult#RPC}, with which a process that has an empty data directory asks whether
+     * a cluster already exists.
      */
     private void tellPresence(RpcResponder<BootstrapProbeResult> responder) {
         ClusterIdentityFile file = directory.member();

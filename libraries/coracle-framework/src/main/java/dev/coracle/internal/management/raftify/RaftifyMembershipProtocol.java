@@ -102,7 +102,7 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
                 configuration);
     }
 
-    /** The cluster file is otherwise written in the background, and a snapshot could overtake it. */
+    /** Stores the removed IDs now, because a snapshot could overtake the background write of the cluster file. */
     private void storePast() throws IOException {
         try {
             directory.change(file -> {

@@ -37,9 +37,9 @@ public final class WarningClassifier {
     }
 
     /**
-     * Rewords a replica's warning for inclusion in its host's status. Status pages detect a hang by searching warnings
-     * for the phrase of {@code Reason.HANGS}. This method replaces that text, so that one hanging replica is not reported as
-     * a hanging host.
+     * Rewords a replica's warning for inclusion in its host's status. Release 10 detects a hang by searching warnings
+     * for the phrase of {@link Reason#HANGS}. This method replaces that phrase, so that one hanging replica is not
+     * reported as a hanging host.
      */
     public static String ofReplica(String text) {
         return text.replace(Reason.HANGS.words(), Reason.REPLICA_STALLS.words());

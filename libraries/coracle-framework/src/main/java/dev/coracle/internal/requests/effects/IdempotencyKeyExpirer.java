@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes log entries that remove expired idempotency keys, and that shrink old ones if their memory is short. Commands
- * with a new key also do some of that work, and this class does the rest. Only the leader's effect processing thread may use this class, except for
- * {@link #hasWork}.
+ * with a new key also do some of that work, and this class does the rest. Only the leader's effect processing thread
+ * may use this class, except for {@link #hasWork}.
  */
 public final class IdempotencyKeyExpirer {
     /** The maximum number of idempotency keys that one log entry removes. The limit keeps the entry quick to apply. */

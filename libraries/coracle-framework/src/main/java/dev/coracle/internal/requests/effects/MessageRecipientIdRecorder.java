@@ -166,7 +166,10 @@ public final class MessageRecipientIdRecorder {
                 : MessageGapTracker.DELETED_IN_DOUBT;
     }
 
-    /** Returns whether the operator has accepted the gap to each shard that has pending messages, as all are returned together. */
+    /**
+     * Returns whether the operator has accepted the gap to each shard that has pending messages, as all are returned
+     * together.
+     */
     private boolean acceptsAllGaps(String name) {
         return state.pendingAddresses().stream()
                 .filter(address -> address.kind() == OutboxQueueId.Kind.GROUP

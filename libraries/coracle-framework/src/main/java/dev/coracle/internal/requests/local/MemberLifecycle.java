@@ -52,8 +52,8 @@ public final class MemberLifecycle {
 
     /**
      * Returns whether the member has stopped with a failure that corrupt files could have caused. Returns false if the
-     * member was closed normally, if a command threw an exception, if the state machine is a stub, or if the application produced different effects
-     * than the log records.
+     * member was closed normally, if a command threw an exception, if the state machine is a stub, or if the
+     * application produced different effects than the log records.
      */
     public boolean suspectsFiles() {
         StopReason reason = stopReason.get();

@@ -185,7 +185,7 @@ public final class CommandSchemaGate {
         differing.remove(member);
     }
 
-    /** Returns whether a member is known to have this member's commands and results, or whether these are no records. */
+    /** Returns whether a member is known to have this member's commands and results, or neither is a record. */
     public boolean agreesWith(long member) {
         return schema.codecs().isEmpty() || agreeing.contains(member);
     }

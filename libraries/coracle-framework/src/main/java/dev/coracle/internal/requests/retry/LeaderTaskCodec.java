@@ -47,7 +47,10 @@ public final class LeaderTaskCodec {
      */
     private static final int NULL_RESULT = 255;
 
-    /** The byte after a failure's text if the command was committed and then refused when it was applied. Otherwise that byte is 0. The code of the failure's {@link Reason} follows. */
+    /**
+     * The byte after a failure's text if the command was committed and then refused when it was applied. Otherwise that
+     * byte is 0. The code of the failure's {@link Reason} follows.
+     */
     private static final byte REFUSED_BY_LOG = 1;
 
     /**

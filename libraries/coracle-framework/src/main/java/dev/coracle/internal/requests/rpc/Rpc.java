@@ -46,7 +46,10 @@ public record Rpc<Q, R>(
         NEVER,
         /** The task is idempotent, and is retried when an attempt fails. */
         ON_FAILURE,
-        /** The task is idempotent, and each attempt also has its own timeout, so that one unresponsive member or isolated leader does not use up all the time. */
+        /**
+         * The task is idempotent, and each attempt also has its own timeout, so that one unresponsive member or
+         * isolated leader does not use up all the time.
+         */
         ON_TIMEOUT
     }
 

@@ -25,8 +25,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a node for its version. The call can also raise the minimum
- * version in the node's {@link DataDirectoryDowngradeGuard}. Both sides ignore trailing bytes.
+ * Asks a node for its version. The call can also raise the minimum version in the node's
+ * {@link DataDirectoryDowngradeGuard}. Both sides ignore trailing bytes.
  */
 public final class MemberVersionRpc {
     public static final Rpc<Request, Answer> RPC = Rpc.of(

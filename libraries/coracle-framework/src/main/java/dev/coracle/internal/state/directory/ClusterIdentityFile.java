@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind the kind of application that the cluster runs, or {@link ApplicationKindCompatibility#NONE} if an older version wrote the
  *     file last
  * @param foundingLevel the level that the cluster requires from its start, as all its founders had it. It is 0 if this
- *     node was no founder, or if a founder was below level 11
+ *     node was not a founder, or if a founder was below level 11
  */
 public record ClusterIdentityFile(
         Dialect dialect,

@@ -42,7 +42,8 @@ import org.slf4j.LoggerFactory;
  * restores the earlier file. For all other values, the file keeps the fields that the application has removed.
  *
  * <p>On a host, the file of a group type has the declared codecs and the accepted renames. A replica's own file has the
- * classes that its state machine has used, and until its first start the declared codecs of the backup from which it was restored.
+ * classes that its state machine has used, and until its first start the declared codecs of the backup from which it
+ * was restored.
  */
 public final class CodecSchemaFile implements MemberSchemaStore {
     public static final String NAME = "shape";
@@ -278,7 +279,7 @@ public final class CodecSchemaFile implements MemberSchemaStore {
         synchronized (this) {
             WriterSchema served =
                     next.withDeclared(declared).withAccepted(given).plusRenames(ofType.renames());
-            // Removed fields concern only those who receive the data, and no clients.
+            // Removed fields concern only those who receive the data, and not clients.
             return SchemaCompatibilityChecker.removesAny(ofType.declared(), declared)
                     ? served.plusStored(ofType.declared())
                     : served;

@@ -46,8 +46,8 @@ public record SchemaFileIo(Disk disk, Path directory, String name) {
     }
 
     /**
-     * Replaces the file's content, and returns whether that has succeeded. A failure is only logged, because the file serves only to detect schema changes at
-     * the next start.
+     * Replaces the file's content, and returns whether that has succeeded. A failure is only logged, because the file
+     * serves only to detect schema changes at the next start.
      */
     public boolean write(byte[] bytes) {
         try {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The public methods are thread-safe. The others are used on the state machine's thread.
  */
 public final class OutcomeDivergenceDetector {
-    /** The most entries that wait for a record. Beyond that, they are trusted. */
+    /** The maximum number of entries that wait for a record. Beyond that, they are trusted. */
     private static final int MAX_OPEN = 1 << 22;
 
     private static final int INITIAL_CAPACITY = 64;
@@ -229,7 +229,7 @@ public final class OutcomeDivergenceDetector {
     /**
      * Replaces all outcomes with the {@link #unchecked} ones of a state that has been loaded.
      *
-     * @param snapshotIndex the state's index, or 0 if it was kept at a clean stop and is no snapshot
+     * @param snapshotIndex the state's index, or 0 if it was kept at a clean stop and is not a snapshot
      */
     synchronized void onRestore(Bytes unchecked, long snapshotIndex) {
         restoredIndex = snapshotIndex;

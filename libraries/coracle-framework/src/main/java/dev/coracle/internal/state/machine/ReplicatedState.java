@@ -614,7 +614,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return difference != null ? difference : snapshots.fault();
     }
 
-    /** A replay could not notice a changed rule in the commands from before level 11, so a snapshot ends their replay. */
+    /** Asks for a snapshot of the commands from before level 11, whose replay could not detect a changed rule. */
     @Override
     public long indexToCover() {
         long index = lastUnrecordedIndex;

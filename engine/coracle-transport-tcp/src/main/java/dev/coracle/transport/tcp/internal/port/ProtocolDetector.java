@@ -189,7 +189,7 @@ public final class ProtocolDetector {
             SocketAddress remote = channel.channel().remoteAddress();
             if (grpc == null) {
                 // Never respond, because a caller takes a response without Coracle's service for that of raftify.
-                // Callers also try gRPC after any connection has closed early, so this is no warning.
+                // Callers also try gRPC after any connection has closed early, so do not log a warning.
                 logClosing(remote, WITHOUT_GRPC, false);
                 ChannelFuture unused = channel.close();
                 return;

@@ -163,7 +163,7 @@ public abstract class PeerLink {
         });
     }
 
-    /** Asks no name server, because the link's tasks must not block. */
+    /** Checks a host without a DNS lookup, because the link's tasks must not block. */
     private static boolean isLoopback(String host) {
         InetAddress ip = NetUtil.createInetAddressFromIpAddressString(host);
         return ip == null ? host.equalsIgnoreCase("localhost") : ip.isLoopbackAddress();

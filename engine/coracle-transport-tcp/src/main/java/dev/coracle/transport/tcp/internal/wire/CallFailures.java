@@ -7,7 +7,7 @@ import java.nio.channels.UnresolvedAddressException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
-/** Translates statuses into texts and exceptions, and holds the status texts that peers recognise. */
+/** Translates statuses into texts and exceptions, and holds the status texts that peers recognize. */
 public final class CallFailures {
     /**
      * The prefix of the error message with which a node refuses a request that was meant for a different kind of
