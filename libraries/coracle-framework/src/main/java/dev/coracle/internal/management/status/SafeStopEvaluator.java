@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Decides from all members' reports whether a member or a host can be stopped safely. */
@@ -38,7 +39,8 @@ public final class SafeStopEvaluator {
             restartRefusals.add(MemberIds.nameOf(id) + " is not in the cluster; the members are "
                     + members.stream().map(Long::toUnsignedString).toList());
         } else if (answers.isEmpty()) {
-            restartRefusals.add("no member has reported its status");
+            restartRefusals.add("no member has reported its status: "
+                    + reports.stream().map(MemberReport::silence).distinct().collect(Collectors.joining("; ")));
         } else {
             judge(name, answers, voters, intendedVoters);
         }

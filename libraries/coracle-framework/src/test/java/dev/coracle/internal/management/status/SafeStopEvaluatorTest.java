@@ -202,6 +202,17 @@ class SafeStopEvaluatorTest {
     }
 
     @Test
+    void saysWhyNoMemberHasReported() {
+        List<MemberReport> reports = ALL.stream()
+                .map(id -> MemberStatusRpc.silent(
+                        new Member(id, "h:" + id, Member.Role.VOTER), id == 1 ? "it is down" : "access denied"))
+                .toList();
+
+        assertThat(SafeStopEvaluator.ofMember(1, reports).restartRefusals())
+                .containsExactly("no member has reported its status: it is down; access denied");
+    }
+
+    @Test
     void oneOrTwoVotersByDesignMayRestartButNotLoseAVolume() {
         MemberReport first = member(1, Member.Role.LEADER);
         MemberReport second = member(2, Member.Role.VOTER);
