@@ -43,7 +43,7 @@ public interface ResultDecoder {
 
                 @Override
                 public void abandon() {
-                    String text = "the codec did not decode the result in time";
+                    String text = RetryingRequest.NOT_DECODED;
                     attempt.giveUp(new Failure(
                             Failure.Kind.TIMED_OUT,
                             leader,

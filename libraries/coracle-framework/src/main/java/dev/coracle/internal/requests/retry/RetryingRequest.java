@@ -42,6 +42,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     /** The most by which leaders that are waiting for their tasks can postpone a request's deadline. */
     private static final long MAX_EXTENSION_NANOS = TimeUnit.HOURS.toNanos(1);
 
+    static final String NOT_DECODED = "the result has arrived, but was not decoded in time";
+
     /** The failure for an error during sending. Preallocated, because the error may be an {@code OutOfMemoryError}. */
     private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
@@ -259,7 +261,7 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     @Override
     public void overran() {
-        end(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the codec did not decode the result in time"), false);
+        end(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, NOT_DECODED), false);
     }
 
     @Override

@@ -229,6 +229,23 @@ class RetryingRequestTest {
     }
 
     @Test
+    void aLateResultIsNotBlamedOnTheCodec() {
+        List<Object> replies = new ArrayList<>();
+        RetryingRequest<Long> attempt = new RetryingRequest<>(
+                script,
+                new ProposeTask<>(new byte[1], Codec.int64()),
+                1_000,
+                ReplyCallbackFactory.of(replies::add, failure -> replies.add(failure.text())));
+        RetryAndDeadlineScheduler closed =
+                new RetryAndDeadlineScheduler(World.real().threads().worker("timer"));
+        closed.close();
+        ResultDecoder.in(new SerializationWorkQueue(Runnable::run, closed), () -> 1_001)
+                .decode(attempt, RESULT, 1);
+
+        assertThat(replies).containsExactly("the result has arrived, but was not decoded in time");
+    }
+
+    @Test
     void anErrorWhileSendingEndsTheRequestOnce() {
         List<Object> replies = new ArrayList<>();
         RetryingRequest<Long> attempt = new RetryingRequest<>(
