@@ -17,13 +17,16 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
@@ -44,6 +47,7 @@ final class SqliteReaders {
 
     private static final int THREADS = 4;
     private static final int MAX_QUERIES = 256;
+    private static final int MAX_IDLE_CONNECTIONS = 32; // Each has a cache of up to 2 MB.
     private static final int MAX_RESULT_SIZE = 4 << 20;
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -53,6 +57,7 @@ final class SqliteReaders {
     private final ExecutorService truncator = Executors.newSingleThreadExecutor();
     private final Semaphore permits = new Semaphore(MAX_QUERIES); // One for each unfinished query.
     private final Semaphore views = new Semaphore(MAX_QUERIES); // One for each query that has begun its transaction.
+    private final Queue<SQLiteConnection> idle = new ArrayBlockingQueue<>(MAX_IDLE_CONNECTIONS);
     private CompletableFuture<Void> truncation = CompletableFuture.completedFuture(null);
     private volatile long nextTruncationBytes = LOG_LIMIT_BYTES;
     private volatile boolean closed;
@@ -83,13 +88,12 @@ final class SqliteReaders {
     }
 
     private CompletableFuture<Sql.Result> start(Sql.Statement query, ProgressHandler deadline) {
-        SQLiteConnection view = begin();
+        SQLiteConnection view = begin(idle.poll());
         views.acquireUninterruptibly();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    try (view) {
-                        ProgressHandler.setHandler(view, 10_000, deadline);
-                        return rows(view, query);
+                    try {
+                        return run(view, query, deadline);
                     } catch (SQLException e) {
                         throw failure(e);
                     } finally {
@@ -97,6 +101,25 @@ final class SqliteReaders {
                     }
                 },
                 threads);
+    }
+
+    /** Runs a query, and keeps its connection for another one unless it fails. */
+    private Sql.Result run(SQLiteConnection view, Sql.Statement query, ProgressHandler deadline) throws SQLException {
+        boolean kept = false;
+        try {
+            // This reloads a changed schema. With the old one, SQLite could refuse a valid query.
+            view.getDatabase()._exec("SELECT 1 FROM sqlite_schema LIMIT 0");
+            ProgressHandler.setHandler(view, 10_000, deadline);
+            Sql.Result result = rows(view, query);
+            ProgressHandler.clearHandler(view);
+            view.rollback();
+            kept = idle.offer(view);
+            return result;
+        } finally {
+            if (!kept) {
+                view.close();
+            }
+        }
     }
 
     private RuntimeException failure(SQLException e) {
@@ -215,7 +238,7 @@ final class SqliteReaders {
     }
 
     private PinnedState pin(ViewWriter content) {
-        SQLiteConnection view = begin();
+        SQLiteConnection view = begin(null);
         return new PinnedState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
@@ -237,11 +260,15 @@ final class SqliteReaders {
         };
     }
 
-    private SQLiteConnection begin() {
+    private SQLiteConnection connect() throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
         config.setReadOnly(true);
+        return (SQLiteConnection) config.createConnection("jdbc:sqlite:" + file);
+    }
+
+    private SQLiteConnection begin(@Nullable SQLiteConnection reused) {
         try {
-            SQLiteConnection view = (SQLiteConnection) config.createConnection("jdbc:sqlite:" + file);
+            SQLiteConnection view = reused == null ? connect() : reused;
             try (var statement = view.createStatement()) {
                 view.setAutoCommit(false);
                 statement.execute("PRAGMA schema_version"); // A transaction's first read fixes its view.
@@ -255,13 +282,16 @@ final class SqliteReaders {
         }
     }
 
-    /** Ends the running queries, and waits until they have closed their connections. */
-    void close() {
+    /** Ends the running queries, and closes their connections. */
+    void close() throws SQLException {
         closed = true;
         truncation.join();
         permits.acquireUninterruptibly(MAX_QUERIES);
         permits.release(MAX_QUERIES);
         threads.shutdown();
         truncator.shutdown();
+        for (SQLiteConnection view = idle.poll(); view != null; view = idle.poll()) {
+            view.close();
+        }
     }
 }

@@ -97,6 +97,19 @@ class SqliteStateMachineTest {
     }
 
     @Test
+    void aReusedConnectionSeesTheLatestRowsAndColumns() throws Exception {
+        assertThat(names(database)).isEqualTo("a");
+        execute("ALTER TABLE t ADD COLUMN size DEFAULT 7");
+        execute("UPDATE t SET name = 'b'");
+        assertThat(query(database, "SELECT * FROM t ORDER BY 3").join().rows().get(0))
+                .containsExactly(Optional.of("1"), Optional.of("b"), Optional.of("7"));
+
+        database.close();
+        assertThat(directory.toFile().list()).containsExactly("database.sqlite");
+        database.open(directory);
+    }
+
+    @Test
     void aQueryEndsWhenItsTimeIsUp() {
         assertThatThrownBy(database.queryAsync(Sql.of(ENDLESS), Duration.ZERO).toCompletableFuture()::join)
                 .hasMessageContaining("interrupted");
