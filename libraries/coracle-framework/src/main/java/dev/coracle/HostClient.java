@@ -351,17 +351,20 @@ public final class HostClient implements AutoCloseable {
      *     the reason
      */
     public CompletableFuture<Boolean> delete(String name) {
-        return deleteAndReport(name).thenApply(DeletionReport::existed);
+        return placement
+                .delete(name, true)
+                .whenComplete((found, error) -> forget(name))
+                .thenApply(DeletionReport::existed);
     }
 
     /**
-     * Deletes a group or a set of shards like {@link #delete}, and reports the undelivered events, undelivered messages
-     * and pending timers that were deleted with it.
+     * Deletes a group or a set of shards like {@link #delete}, but <b>discards the events and messages that cannot be
+     * delivered</b>. Reports them, and the pending timers that were deleted with the group.
      *
      * @return a future that completes with a report of the events, messages and timers that were discarded
      */
     public CompletableFuture<DeletionReport> deleteAndReport(String name) {
-        return placement.delete(name).whenComplete((found, error) -> forget(name));
+        return placement.delete(name, false).whenComplete((found, error) -> forget(name));
     }
 
     private void forget(String name) {

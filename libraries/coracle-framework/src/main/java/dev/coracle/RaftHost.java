@@ -210,9 +210,9 @@ public final class RaftHost implements AutoCloseable {
      * long as any host declares the group in its {@link RaftHostBuilder}.
      *
      * <p>The group first stops accepting commands. It then has half of the request timeout to deliver its pending
-     * events and messages. If they are being delivered but need more time, the request times out instead of
-     * discarding them, and you can retry the deletion. Events and
-     * messages that cannot be delivered, and all timers, are discarded with a warning.
+     * events and messages. If any remain, the request times out, and you can retry it or call {@link #deleteAndReport}.
+     * Timers and tasks are discarded with a warning, and so are the events and messages of an inactive copy, or of a
+     * group that does not respond.
      *
      * <p>If unresponsive hosts still run the group, its name cannot be reused until those hosts return or are removed.
      *
@@ -224,18 +224,19 @@ public final class RaftHost implements AutoCloseable {
                 .deleter()
                 .delete(
                         name,
+                        true,
                         deadlineNanos,
                         ReplyCallbackFactory.onDone(reply, report -> reply.done(report.existed()))));
     }
 
     /**
-     * Deletes a group or a set of shards like {@link #delete}, and reports the undelivered events, undelivered messages
-     * and pending timers that were deleted with it.
+     * Deletes a group or a set of shards like {@link #delete}, but <b>discards the events and messages that cannot be
+     * delivered</b>. Reports them, and the pending timers that were deleted with the group.
      *
      * @return a future that completes with a report of the events, messages and timers that were discarded
      */
     public CompletableFuture<DeletionReport> deleteAndReport(String name) {
-        return host.request((deadlineNanos, reply) -> host.admin().deleter().delete(name, deadlineNanos, reply));
+        return host.request((deadlineNanos, reply) -> host.admin().deleter().delete(name, false, deadlineNanos, reply));
     }
 
     /**

@@ -308,6 +308,43 @@ class EffectsInOperationsTest {
     }
 
     @Test
+    void aPlainDeletionKeepsAMessageWhoseRecipientIsDown() {
+        pay("buyer", "shop");
+        hosts.get(1).replica("shop").orElseThrow().close();
+        propose("buyer", "send shop - late");
+
+        try (HostClient impatient = open(1, Duration.ofSeconds(4))) {
+            assertThat(impatient
+                            .delete("buyer")
+                            .handle((result, failure) -> String.valueOf(failure))
+                            .join())
+                    .contains("could not deliver messages to shop");
+        }
+        hosts.get(1).restart("shop").join();
+        until("the message", () -> count("shop", "late") == 1);
+        assertThat(client.delete("buyer").join()).isTrue();
+    }
+
+    @Test
+    void aPlainDeletionKeepsHeldEventsExceptInACopy() throws IOException {
+        database = new CompletableFuture<>();
+        propose("buyer", "emit held");
+        var backup = backup();
+        client.restore(backup.get().only("buyer").as("copy"));
+        client.restore(backup.get().only("buyer").replacing());
+
+        assertThat(hosts.get(1).delete("copy").join()).isTrue();
+        assertThat(hosts.get(1)
+                        .delete("buyer")
+                        .handle((result, failure) -> String.valueOf(failure))
+                        .join())
+                .contains("could not deliver events of");
+        database.complete(null);
+        client.effects("buyer").releasePublishers().join();
+        assertThat(hosts.get(1).delete("buyer").join()).isTrue();
+    }
+
+    @Test
     void aDeletionSaysWhatCannotLeave() throws IOException {
         propose("buyer", "other stuck;after t 9000000 never");
         client.restore(backup().get().only("buyer").replacing());

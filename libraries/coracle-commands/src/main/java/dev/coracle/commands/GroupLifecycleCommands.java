@@ -58,7 +58,10 @@ final class GroupLifecycleCommands {
         @Override
         int run(HostClient hosts, PrintWriter out) {
             ConfirmationPrompt.require(
-                    "All data of this group will be permanently deleted.", "the group's name", group, yes);
+                    "All data of this group will be permanently deleted, also events and messages that it cannot deliver.",
+                    "the group's name",
+                    group,
+                    yes);
             DeletionReport report = ClusterConnectionOptions.await(hosts.deleteAndReport(group));
             if (!report.existed()) {
                 throw new CommandFailedException(TerminalText.escape("there is no group \"" + group + "\""));

@@ -86,6 +86,16 @@ class SlowPublisherTest {
     }
 
     @Test
+    void aPlainDeletionWaitsForAPublisherThatHasConfirmedNothing() {
+        emit("set/0", 22);
+        assertThatThrownBy(() -> machines.ask(client -> client.delete("set")))
+                .hasMessageContaining("could not deliver events of seconds")
+                .hasMessageContaining("deleteAndReport");
+        boolean existed = machines.ask(client -> client.delete("set"));
+        assertThat(existed).isTrue();
+    }
+
+    @Test
     void aPublisherThatHangsPreventsNoDeletion() {
         emit("set/0", 1_000_000);
         assertThat(delete().toString()).contains("dropped events of seconds: 1");

@@ -28,7 +28,11 @@ record GroupAdminCallHandler(GroupAdminOperations admin, Clock clock) {
         table.on(
                 HostRpcs.DELETE_GROUP,
                 (request, responder) -> admin.deleter()
-                        .delete(request.group(), deadline(request.leftNanos()), responder.asHostReply()));
+                        .delete(
+                                request.group(),
+                                Boolean.TRUE.equals(request.keepsUndelivered()),
+                                deadline(request.leftNanos()),
+                                responder.asHostReply()));
         table.on(
                 HostRpcs.RECOVER_GROUP,
                 (request, responder) -> admin.recoverer()

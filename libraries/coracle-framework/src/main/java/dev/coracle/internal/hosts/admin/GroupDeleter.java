@@ -48,9 +48,11 @@ public final class GroupDeleter {
     /**
      * Waits for a group to deliver its pending effects, and then deletes the group. Completes {@code reply} once the
      * group's replicas have stopped, without waiting for unreachable hosts.
+     *
+     * @param keepsUndelivered whether to fail rather than discard events or messages that are known to be pending
      */
-    public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
-        Request request = new Request(name, deadlineNanos, updater.bounded(deadlineNanos, reply));
+    public void delete(String name, boolean keepsUndelivered, long deadlineNanos, Reply<DeletionReport> reply) {
+        Request request = new Request(name, keepsUndelivered, deadlineNanos, updater.bounded(deadlineNanos, reply));
         if (hasEffects.getAsBoolean()) {
             request.checkAndDrain();
         } else {
@@ -60,6 +62,7 @@ public final class GroupDeleter {
 
     private final class Request {
         private final String name;
+        private final boolean keepsUndelivered;
         private final long patienceNanos;
         private final long deadlineNanos;
         private final Reply<DeletionReport> reply;
@@ -73,7 +76,8 @@ public final class GroupDeleter {
 
         private List<Long> silent = List.of();
 
-        Request(String name, long deadlineNanos, Reply<DeletionReport> reply) {
+        Request(String name, boolean keepsUndelivered, long deadlineNanos, Reply<DeletionReport> reply) {
+            this.keepsUndelivered = keepsUndelivered;
             this.deadlineNanos = deadlineNanos;
             drain = new GroupOutboxDrainer(updater, leaders, List.of(), deadlineNanos);
             this.name = name;
@@ -98,7 +102,7 @@ public final class GroupDeleter {
                             return;
                         }
                         drain = new GroupOutboxDrainer(updater, leaders, state.all(name), deadlineNanos);
-                        drain.run(reply, this::log);
+                        drain.run(keepsUndelivered, reply, this::log);
                     }));
         }
 

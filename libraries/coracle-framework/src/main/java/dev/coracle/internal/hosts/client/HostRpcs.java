@@ -99,7 +99,9 @@ public final class HostRpcs {
 
     public record Create(String group, String type, long leftNanos) {}
 
-    public record Delete(String group, long leftNanos) {}
+    /** With {@code keepsUndelivered}, the deletion fails rather than discard pending events or messages. */
+    public record Delete(
+            String group, long leftNanos, @Nullable Boolean keepsUndelivered) {}
 
     public record ReplicaRequest(
             String group, long leftNanos, @Nullable Long receiver) implements AddressedRequest {}

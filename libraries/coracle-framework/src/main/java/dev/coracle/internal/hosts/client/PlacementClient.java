@@ -40,8 +40,8 @@ public record PlacementClient(MemberAdminClient calls) {
         return withoutResult(HostRpcs.CREATE_GROUP, new HostRpcs.Create(group, type, leftNanos()));
     }
 
-    public CompletableFuture<DeletionReport> delete(String group) {
-        return call(HostRpcs.DELETE_GROUP, new HostRpcs.Delete(group, leftNanos()));
+    public CompletableFuture<DeletionReport> delete(String group, boolean keepsUndelivered) {
+        return call(HostRpcs.DELETE_GROUP, new HostRpcs.Delete(group, leftNanos(), keepsUndelivered ? true : null));
     }
 
     public CompletableFuture<GapReport> gaps(boolean accepts) {
