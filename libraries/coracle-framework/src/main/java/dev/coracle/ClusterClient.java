@@ -151,8 +151,10 @@ public final class ClusterClient implements AutoCloseable {
     private final ClientRequestRouteProvider origin;
     private final PendingRequestTracker requests;
     private final MemberAdminClient calls;
+    private final boolean usesTls;
 
     private ClusterClient(Builder builder, World world) {
+        usesTls = builder.credentials != null;
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
         origin = new ClientRequestRouteProvider(
@@ -305,7 +307,7 @@ public final class ClusterClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return new VersionRequirementClient(requests, calls).require(level, applicationVersion);
+        return new VersionRequirementClient(requests, calls, usesTls).require(level, applicationVersion);
     }
 
     /**

@@ -226,6 +226,7 @@ public final class HostClient implements AutoCloseable {
 
     private final PendingRequestTracker rootRequests;
     private final MemberAdminClient calls;
+    private final boolean usesTls;
     private final GroupRouteCache groups;
     private final HostedGroupAdminClient administration;
     private final PlacementClient placement;
@@ -236,6 +237,7 @@ public final class HostClient implements AutoCloseable {
 
     private HostClient(Builder builder, World world) {
         acceptedShapes = builder.acceptedShapes;
+        usesTls = builder.credentials != null;
         Caller caller = world.networks().caller(builder.credentials, ApplicationKindCompatibility.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
@@ -573,7 +575,7 @@ public final class HostClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return new VersionRequirementClient(rootRequests, calls).require(level, applicationVersion);
+        return new VersionRequirementClient(rootRequests, calls, usesTls).require(level, applicationVersion);
     }
 
     /**

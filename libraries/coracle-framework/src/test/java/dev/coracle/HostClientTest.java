@@ -332,6 +332,7 @@ class HostClientTest {
 
         assertRefused(orders.checkAdministrator(), "coracle:administrator");
         assertRefused(client.remove(1), "coracle:administrator");
+        assertRefused(client.require(11, 0), "coracle:administrator");
         for (CompletableFuture<?> call : List.of(client.status(), client.balanceLeaders())) {
             assertThatThrownBy(call::join)
                     .hasCauseInstanceOf(IOException.class)
@@ -353,5 +354,6 @@ class HostClientTest {
                 open(builder().tls(TlsFixtures.tls("administrator").channel()).open());
         assertThat(operator.status().join().leading()).isOne();
         assertThat(operator.balanceLeaders().join()).isZero();
+        operator.require(11, 0).join();
     }
 }

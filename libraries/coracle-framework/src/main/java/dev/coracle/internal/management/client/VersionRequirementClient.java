@@ -2,6 +2,7 @@ package dev.coracle.internal.management.client;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
+import dev.coracle.RaftException;
 import dev.coracle.internal.foundation.base.ReplyCallbackFactory;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.management.client.ClientClusterMembershipTracker.MembersReply;
@@ -20,16 +21,43 @@ import org.jspecify.annotations.Nullable;
 /**
  * Raises a cluster's minimum version for an operator. The leader of a hosted group learns that version from its own
  * host's replica of the root group, so the request also waits until the hosts have applied it.
+ *
+ * <p>Members accept a requirement from any client, because a client's command may need one. The operator's role is
+ * therefore confirmed first.
+ *
+ * @param usesTls whether this process has a certificate, which may have a role
  */
-public record VersionRequirementClient(PendingRequestTracker requests, MemberAdminClient calls) {
+public record VersionRequirementClient(PendingRequestTracker requests, MemberAdminClient calls, boolean usesTls) {
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
         RaiseMinimumVersionTask task = RaiseMinimumVersionTask.ofOperator(level, applicationVersion);
-        return requests.withoutResult(reply -> new RetryingRequest<>(
+        return requests.withoutResult(reply -> {
+            if (!usesTls) {
+                send(task, reply);
+                return;
+            }
+            var unused = calls.checkAdministrator().whenComplete((confirmed, error) -> {
+                if (error == null) {
+                    send(task, reply);
+                } else if (RpcClientUtils.cause(error) instanceof RaftException refusal
+                        && refusal.kind() == RaftException.Kind.REFUSED) {
+                    reply.failed(ReplyCallbackFactory.refused(RpcClientUtils.text(error)));
+                } else {
+                    reply.failed(ReplyCallbackFactory.failure(
+                            Failure.Kind.TIMED_OUT,
+                            "no member has confirmed the caller's role (" + RpcClientUtils.text(error)
+                                    + "); retry the request"));
+                }
+            });
+        });
+    }
+
+    private void send(RaiseMinimumVersionTask task, Reply<VoidResult> reply) {
+        new RetryingRequest<>(
                         requests.route(),
                         task,
                         requests.deadline(calls.timeout()),
                         ReplyCallbackFactory.onDone(reply, committed -> awaitHosts(reply)))
-                .begin());
+                .begin();
     }
 
     private void awaitHosts(Reply<VoidResult> reply) {

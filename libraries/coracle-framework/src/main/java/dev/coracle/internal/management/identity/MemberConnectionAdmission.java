@@ -82,7 +82,9 @@ public final class MemberConnectionAdmission implements Admission {
         this.contacts = contacts;
         this.copies = copies;
         this.lifecycle = lifecycle;
-        roles = CertificateRoles.reader(settings.serverCredentials);
+        roles = settings.certificateRoles
+                ? CertificateRoles.reader(settings.serverCredentials)
+                : CertificateRoles::claimedOn;
     }
 
     @Override
@@ -147,19 +149,26 @@ public final class MemberConnectionAdmission implements Admission {
 
     @Override
     public Verdict admitCall(long from, int kind, Connection connection) {
-        if (!settings.certificateRoles) {
+        Rpc.Role needed = rpcs.find(kind).role();
+        // Every role includes a client's, so commands and queries need no look at the certificate.
+        if (needed == Rpc.Role.CLIENT ? !settings.certificateRoles : !checksRoles(connection)) {
             return Verdict.ACCEPTED;
         }
-        Verdict verdict = roles.apply(connection).mayCall(rpcs.find(kind).role());
+        Verdict verdict = roles.apply(connection).mayCall(needed);
         return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
     }
 
     @Override
     public Verdict admitCall(long from, Connection connection) {
-        if (!settings.certificateRoles) {
+        if (!checksRoles(connection)) {
             return Verdict.ACCEPTED;
         }
         return from == RawNode.NONE ? roles.apply(connection).mayAdminister() : checkCertificate(from, "", connection);
+    }
+
+    /** A certificate of a client or an administrator grants only its role, even if roles are not required. */
+    private boolean checksRoles(Connection connection) {
+        return settings.certificateRoles || roles.apply(connection).isRestricted();
     }
 
     /**
@@ -168,7 +177,7 @@ public final class MemberConnectionAdmission implements Admission {
      * @param address the address that the node claims, used if the membership has none for it
      */
     private Verdict checkCertificate(long other, String address, Connection connection) {
-        if (!settings.certificateRoles) {
+        if (!checksRoles(connection)) {
             return Verdict.ACCEPTED;
         }
         MemberTable.Details known = replica.membership().table().member(other);

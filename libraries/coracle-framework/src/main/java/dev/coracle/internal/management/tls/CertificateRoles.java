@@ -41,6 +41,8 @@ public record CertificateRoles(List<String> names, String objection) {
     private static final String ADMINISTRATOR = "coracle:administrator";
     private static final String MEMBER = "coracle:member";
 
+    private static final CertificateRoles NONE = new CertificateRoles(List.of());
+
     CertificateRoles(List<String> names) {
         this(names, "");
     }
@@ -63,8 +65,21 @@ public record CertificateRoles(List<String> names, String objection) {
             } catch (SSLPeerUnverifiedException e) {
                 // A peer without a certificate has no role.
             }
-            return new CertificateRoles(List.of());
+            return NONE;
         };
+    }
+
+    /** Returns the names in the caller's own certificate, without checking who has signed it. */
+    public static CertificateRoles claimedOn(Connection connection) {
+        SSLSession session = connection.session();
+        try {
+            if (session != null) {
+                return of((X509Certificate) session.getPeerCertificates()[0]);
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            // A peer without a certificate has no role.
+        }
+        return NONE;
     }
 
     /**
@@ -171,6 +186,11 @@ public record CertificateRoles(List<String> names, String objection) {
                 : refused(
                         "the certificate is not that of " + MemberIds.nameOf(id) + " at " + address,
                         "that host or the URI " + MEMBER + '/' + Long.toUnsignedString(id));
+    }
+
+    /** Returns whether the certificate was issued for a client or an administrator, and not for a member. */
+    public boolean isRestricted() {
+        return !isMember() && (names.contains(CLIENT) || names.contains(ADMINISTRATOR));
     }
 
     private boolean isMember() {

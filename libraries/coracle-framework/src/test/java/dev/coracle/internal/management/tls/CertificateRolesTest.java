@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 @Timeout(120)
@@ -68,6 +70,9 @@ class CertificateRolesTest {
                     files -> withCluster(
                             files,
                             cluster -> cluster.transferLeadership(raft.id()).join()),
+            "require a version",
+                    files ->
+                            withCluster(files, cluster -> cluster.require(11, 0).join()),
             "join, and send Raft's messages", CertificateRolesTest::join);
 
     private interface Work {
@@ -120,21 +125,25 @@ class CertificateRolesTest {
 
     @AfterAll
     static void stop() {
-        raft.close();
+        if (raft != null) {
+            raft.close();
+        }
     }
 
-    @Test
-    void everyCellOfTheTableHolds() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void everyCellOfTheTableHolds(boolean requiresRoles) throws Exception {
         List<List<String>> rows = table();
         List<String> roles = rows.get(0).subList(1, rows.get(0).size());
         TestCertificate[] certificates = new TestCertificate[roles.size()];
         for (int i = 0; i < certificates.length; i++) {
             boolean accepted = roles.get(i).startsWith("coracle:");
-            certificates[i] = generate("role" + i, HERE + (accepted ? ",uri:" + roles.get(i) : ""));
+            certificates[i] = generate("role" + i + requiresRoles, HERE + (accepted ? ",uri:" + roles.get(i) : ""));
             authorities += accepted ? certificates[i].certificate() : "";
         }
+        stop();
         raft = builder(member.files(directory, "own", authorities))
-                .certificateRoles(true)
+                .certificateRoles(requiresRoles)
                 .start();
         assertThat(rows.stream().skip(1).map(row -> row.get(0))).containsExactlyInAnyOrderElementsOf(REQUESTS.keySet());
         for (List<String> row : rows.subList(1, rows.size())) {
@@ -186,6 +195,17 @@ class CertificateRolesTest {
 
             assertThat(failure).hasMessageContaining("coracle:client");
             assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.NOT_DONE);
+        }
+    }
+
+    @Test
+    void aCertificateWithoutARoleHasFullAccessByDefault() throws Exception {
+        TestCertificate plain = generate("unrestricted", HERE);
+        TlsFiles files = plain.files(directory, "unrestricted", plain.certificate());
+        stop();
+        raft = builder(files).start();
+        for (Request request : REQUESTS.values()) {
+            request.send(files);
         }
     }
 

@@ -256,7 +256,7 @@ public abstract class MemberOptions {
     @Option(
             names = {"--cert-roles", "--certificate-roles"},
             description =
-                    "With --cert: enforces the role in each caller's certificate (member, client or administrator).")
+                    "With --cert: requires a role in each caller's certificate (member, client or administrator).")
     private boolean certificateRoles;
 
     @Option(
