@@ -57,7 +57,7 @@ public interface Entity<S> extends EntityView<S> {
 
     /**
      * Schedules a timer that runs a command on this entity at the given time. The command takes effect exactly once,
-     * and its result or refusal is ignored. A pending timer with the same name is replaced.
+     * its result is ignored, and a refusal is logged. A pending timer with the same name is replaced.
      *
      * @param name the timer's name, 1 to 256 bytes in UTF-8
      * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist

@@ -18,7 +18,7 @@ public interface TaskHandler<S, I> {
      * {@link TaskAttempt#idempotencyKey} to the other system, so that the other system performs the work only once.
      *
      * @return the command to run on the entity, or null if the entity needs none. At most one of the commands that a
-     *     task's attempts return takes effect. The command's result or refusal is ignored
+     *     task's attempts return takes effect. The command's result is ignored, and a refusal is logged
      * @throws Exception to fail the attempt, which is retried with backoff
      */
     @Nullable

@@ -219,6 +219,33 @@ class ShardTest {
     }
 
     @Test
+    void aRefusedTimerIsLogged() {
+        Logger logger = (Logger) LoggerFactory.getLogger(Entities.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        try {
+            call(new Open(0));
+            call(rule(account -> {
+                account.schedule("accepted", now, new Book(1));
+                account.schedule("refused", now, new Open(0));
+            }));
+            settle();
+        } finally {
+            logger.detachAppender(lines);
+        }
+
+        assertThat(shard.droppedMessages()).isZero();
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.contains("drops"))
+                .singleElement()
+                .asString()
+                .startsWith(
+                        "\"accounts/0\" drops the timer or task result Open of \"ann\", which was refused as exists");
+    }
+
+    @Test
     void aDeletedEntityLeavesNoRowAndRunsNoTimer() {
         queue(new ShardRequest.Call("ann", bytes(new Open(0)), 0, "key", 1));
         call(rule(account -> {

@@ -225,7 +225,9 @@ record TimerAndMessageRunner(
         jobs.remove(job);
         refund.ifPresent(batch.outgoing::add);
         Letter letter = job.letter();
-        if (letter != null && refund.isEmpty()) {
+        if (letter == null) {
+            dropped.addTimer(job.key(), job.commandClass(), reason, batch.nowMillis);
+        } else if (refund.isEmpty()) {
             dropped.add(letter, job.commandClass(), reason, batch.nowMillis);
         }
         return true;
