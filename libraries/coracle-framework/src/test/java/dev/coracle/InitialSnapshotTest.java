@@ -30,6 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(60)
 @Tag("slow")
 class InitialSnapshotTest {
+    private static final byte[] MARKED_UNCHANGED = {1};
+
     /** Keeps a sum outside the instance, and records the calls that it receives. */
     private static class Sum implements StateMachine<Long, Long> {
         final List<String> calls = new CopyOnWriteArrayList<>();
@@ -246,8 +248,50 @@ class InitialSnapshotTest {
         machine.failsTrial = true;
         assertThatThrownBy(() -> builder("a", machine).start())
                 .hasMessageContainingAll("failed on the initial state", "no snapshots");
+        assertThat(root.resolve("a/initial-snapshot")).hasBinaryContent(MARKED_UNCHANGED);
         try (var raft = builder("a", new Sum(external)).start()) {
             raft.propose(10L).join();
+        }
+        assertRestartHas(10);
+    }
+
+    @Test
+    void aRefusedFounderIsRefusedAgainAlthoughItHasReceivedCommands() throws Exception {
+        writeDirectoryOfEarlierRelease();
+        external.set(0);
+        Files.write(root.resolve("a/initial-snapshot"), MARKED_UNCHANGED);
+        Sum machine = failing(external);
+        machine.failsTrial = true;
+        assertThatThrownBy(() -> builder("a", machine).start().close())
+                .hasMessageContaining("failed on the initial state");
+        try (var raft = builder("a", new Sum(external)).start()) {
+            assertThat(raft.read(Sum::value).join()).isEqualTo(15);
+        }
+    }
+
+    @Test
+    void commandsWaitForTheSnapshotIfTheCopyCannotBeStored() throws Exception {
+        Path copy = root.resolve("a/initial-snapshot");
+        Sum machine = new Sum(external) {
+            @Override
+            public PinnedState snapshot() {
+                if (copy.toFile().isFile()) {
+                    assertThat(copy.toFile().delete() && copy.toFile().mkdir()).isTrue();
+                }
+                return super.snapshot();
+            }
+        };
+        machine.failsSnapshots = true;
+        try (var raft = builder("a", machine).start()) {
+            CompletableFuture<Long> first = raft.propose(10L);
+            Await.until(
+                    "the warning",
+                    () -> first.isDone() || raft.status().warnings().toString().contains("its first snapshot"));
+            long failures = machine.failures.get();
+            Await.until("a retry", () -> machine.failures.get() > failures);
+            assertThat(machine.calls).doesNotContain("apply");
+            machine.failsSnapshots = false;
+            assertThat(first.join()).isEqualTo(10);
         }
         assertRestartHas(10);
     }

@@ -132,8 +132,12 @@ final class RaftNodeRunner {
             stores.machine().onFoundingOnHost();
         }
         if (!settings.isOnDisk() && settings.appliesApplicationRules()) {
+            // The others may have elected a leader before an earlier start of this founder was refused.
+            boolean isUnchanged =
+                    founds || (started.view().applied() == 0 && marker != null && marker.isMarkedUnchanged());
             // A refused stub's copy of the initial state must not reach the corrected state machine.
-            replica.stubs().watch(settings.machine, !founds ? null : marker == null ? () -> {} : marker::create);
+            replica.stubs()
+                    .watch(settings.machine, !isUnchanged ? null : marker == null ? () -> {} : marker::markUnchanged);
         }
         if (kept != null && started.view().applied() != kept.applied().index()) {
             replica.log().event("the state machine's files are not reused, because they do not match the log");
@@ -146,7 +150,11 @@ final class RaftNodeRunner {
                 restoreInitialState(marker);
             }
             if (marker.exists()) {
-                machine.onInitialState(marker::writeState);
+                machine.onInitialState(state -> {
+                    if (!marker.writeState(state)) {
+                        replica.stubs().onMissingCopy();
+                    }
+                });
                 if (!settings.hasWorkingDirectory()) {
                     replica.stubs().expectCopy();
                 }

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file is empty until it gets a copy of a small initial state. That copy resets the state machine of a member
  * that has no snapshot, but still has its whole log. The copy consists of a version byte, the
- * state, and a CRC-32C of both.
+ * state, and a CRC-32C of both. The version byte alone records that the member could make no copy, and has therefore
+ * applied no command without a snapshot. Release 10 ignores that byte.
  */
 public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -50,17 +51,36 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         }
     }
 
-    /** Stores the copy durably, because a crash may interrupt the trial restore that follows. */
-    public void writeState(byte[] state) {
+    /** Stores the copy durably, because a crash may interrupt the trial restore that follows. Returns false if that fails. */
+    public boolean writeState(byte[] state) {
         ByteBuffer bytes = ByteBuffer.allocate(1 + state.length + Integer.BYTES)
                 .put(VERSION)
                 .put(state);
         bytes.putInt(Checksums.of(bytes, 0, bytes.position()));
+        return write(bytes.flip());
+    }
+
+    /** Discards any copy, and records that the member still has its initial state. */
+    public void markUnchanged() {
+        var unused = write(ByteBuffer.wrap(new byte[] {VERSION}));
+    }
+
+    public boolean isMarkedUnchanged() {
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
+            return file.size() == 1;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private boolean write(ByteBuffer bytes) {
         try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE)) {
-            file.write(bytes.flip(), 0);
+            file.write(bytes, 0);
             file.sync();
+            return true;
         } catch (IOException e) {
             warn(e);
+            return false;
         }
     }
 

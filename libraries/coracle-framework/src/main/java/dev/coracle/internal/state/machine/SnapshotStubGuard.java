@@ -44,7 +44,7 @@ public final class SnapshotStubGuard {
     /** The application's state machine, or null if the guard is off. */
     private @Nullable Object machine;
 
-    private @Nullable Runnable onRefusal;
+    private @Nullable Runnable onUnsaved;
     private boolean needsTrial;
 
     /** Whether the trial must yield the copy of the initial state that resets a state outside the heap. */
@@ -74,18 +74,27 @@ public final class SnapshotStubGuard {
     /**
      * Turns the guard on. Called before the state machine's thread starts.
      *
-     * @param refusal runs before a stub is refused, or null if the member is not founding its group. A stub may then run
+     * @param unsaved runs if the initial state is refused or not saved, or null if the member is not founding its group.
+     *     A stub may then run
      */
-    public void watch(Object watched, @Nullable Runnable refusal) {
+    public void watch(Object watched, @Nullable Runnable unsaved) {
         machine = watched;
         onlyEmpty = true;
-        onRefusal = refusal;
+        onUnsaved = unsaved;
         needsTrial = true;
     }
 
     /** Notes that the trial's snapshot is stored as the initial state. Called before the state machine's thread starts. */
     public void expectCopy() {
         expectsCopy = true;
+    }
+
+    /** Notes that the initial state is too large to copy, or that its copy could not be stored. */
+    public void onMissingCopy() {
+        lacksCopy = expectsCopy;
+        if (expectsCopy && onUnsaved != null) {
+            onUnsaved.run();
+        }
     }
 
     /** Returns whether the trial has yielded no copy, so that only a snapshot can reset the state. Thread-safe. */
@@ -105,7 +114,7 @@ public final class SnapshotStubGuard {
 
     /** Makes the trial immediately if its result can refuse the start. */
     void onEmptyStart(CompatibilityVersion required) {
-        if (onRefusal != null) {
+        if (onUnsaved != null) {
             runTrial(required);
         }
     }
@@ -148,13 +157,13 @@ public final class SnapshotStubGuard {
         try {
             state = smallSnapshot(required);
         } catch (UnsupportedOperationException e) {
-            if (onRefusal != null) {
+            if (onUnsaved != null) {
                 throw refuse(describe("snapshot is not implemented"), e);
             }
             return;
         } catch (Exception | Error e) {
             // An existing directory must keep running. Its real snapshots report the failure, and keep the log.
-            lacksCopy = expectsCopy && onRefusal != null;
+            lacksCopy = expectsCopy && onUnsaved != null;
             if (lacksCopy && e instanceof Exception) {
                 throw refuse(
                         "state machine: " + name() + ".snapshot has failed on the initial state ("
@@ -165,7 +174,7 @@ public final class SnapshotStubGuard {
             return;
         }
         if (state == null) {
-            lacksCopy = expectsCopy;
+            onMissingCopy();
             return;
         }
         try {
@@ -179,14 +188,14 @@ public final class SnapshotStubGuard {
             Thread.interrupted();
         }
         String text = fault;
-        if (text != null && onRefusal != null) {
+        if (text != null && onUnsaved != null) {
             throw refuse(text, null);
         }
     }
 
     private StubException refuse(String text, @Nullable Throwable cause) {
-        if (onRefusal != null) {
-            onRefusal.run();
+        if (onUnsaved != null) {
+            onUnsaved.run();
         }
         return new StubException(text, cause);
     }
