@@ -122,7 +122,7 @@ public interface StateMachine {
 
     /**
      * Returns the index of an applied entry that no later start should replay, or 0. Unless a snapshot covers that entry,
-     * the node makes one attempt to take one. The event loop's thread calls this, so it must be thread-safe and must not
+     * the node takes one, and retries with exponential backoff. The event loop's thread calls this, so it must be thread-safe and must not
      * block.
      */
     default long indexToCover() {

@@ -66,6 +66,9 @@ class ChangedRuleTest {
     /** The application version from which the limit applies. */
     private int limitSince;
 
+    /** The number of snapshots that are still to fail. */
+    private int failures;
+
     private class Account implements QueryableStateMachine<Long, Long> {
         private final long limit;
         long balance;
@@ -94,6 +97,10 @@ class ChangedRuleTest {
 
         @Override
         public PinnedState snapshot() {
+            if (failures > 0) {
+                failures--;
+                throw new IllegalStateException("the test fails this snapshot");
+            }
             byte[] state = Codec.int64().encode(balance);
             return out -> out.write(state);
         }
@@ -462,6 +469,21 @@ class ChangedRuleTest {
         machines.run(0, world -> old.close());
         settings = builder -> builder.rollbackWindow(Duration.ZERO);
         assertThat(balance(member(LENIENT))).isEqualTo(DEPOSIT);
+
+        assertThat(balance(member(STRICT))).isEqualTo(DEPOSIT);
+    }
+
+    @Test
+    void theSnapshotAtTheRaiseIsRetried() {
+        settings = builder -> FrameworkAccess.get().claimLevel(builder, 10);
+        machines.await(member(LENIENT).propose(DEPOSIT));
+        settings = builder -> builder.rollbackWindow(Duration.ZERO);
+        failures = 2;
+        var raised = member(LENIENT);
+        for (int i = 0; i < 4; i++) {
+            assertThat(balance(raised)).isEqualTo(DEPOSIT);
+        }
+        assertThat(failures).isZero();
 
         assertThat(balance(member(STRICT))).isEqualTo(DEPOSIT);
     }

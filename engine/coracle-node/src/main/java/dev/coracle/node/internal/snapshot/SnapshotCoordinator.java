@@ -52,9 +52,6 @@ public final class SnapshotCoordinator {
     /** The last applied index when the snapshot store last asked for room, for example to receive a snapshot. */
     private long roomDemandIndex;
 
-    /** The last applied index when a snapshot last began, whether or not it has succeeded. */
-    private long attemptedIndex;
-
     public SnapshotCoordinator(
             NodeSettings settings,
             RawNode core,
@@ -253,8 +250,7 @@ public final class SnapshotCoordinator {
         SnapshotMetadata newest = schedule.newest();
         boolean requested = schedule.isRequested(index);
         boolean first = newest.index() == 0 && !schedule.isUnderWay() && firstSnapshot.isDue();
-        boolean uncovered =
-                stateMachine.indexToCover() > Math.max(newest.index(), attemptedIndex) && !schedule.isUnderWay();
+        boolean uncovered = stateMachine.indexToCover() > newest.index() && schedule.isAttemptDue(nowNanos);
         boolean due = schedule.isDue(nowNanos) || requested || first || uncovered;
         if (index < newest.index()) {
             // A snapshot from the leader is being recorded in the log, so no local snapshot is needed.
@@ -263,7 +259,6 @@ public final class SnapshotCoordinator {
         if (due && (index > newest.index() || schedule.isObsolete())) {
             if (stateMachine.reserveSnapshot()) {
                 schedule.begin();
-                attemptedIndex = index;
                 applier.add(new StateMachineTask.Pin());
             }
         } else if (newest.index() > 0 && (requested || schedule.isVerificationDue(nowNanos))) {

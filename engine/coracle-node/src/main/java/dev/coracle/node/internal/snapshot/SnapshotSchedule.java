@@ -31,6 +31,9 @@ public final class SnapshotSchedule {
      */
     private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
 
+    /** The longest pause between attempts at a snapshot that keeps failing, in election timeouts. */
+    private static final long MAX_BACKOFF = 1024;
+
     private final long everyEntries;
 
     /**
@@ -54,7 +57,7 @@ public final class SnapshotSchedule {
     private final boolean exactEntries;
 
     private final boolean exactBytes;
-    private final long verifyDelayNanos;
+    private final long electionNanos;
 
     /**
      * The waiting snapshot requests, sorted by {@code minIndex}, the log index that a request's snapshot must cover.
@@ -101,6 +104,12 @@ public final class SnapshotSchedule {
 
     private long verifyAtNanos;
 
+    /** The pause after the last snapshot that has begun, in election timeouts, or 0 if it has succeeded. */
+    private long backoff;
+
+    private boolean isPausing;
+    private long pausedNanos;
+
     public SnapshotSchedule(NodeSettings settings, LogSizeLimits logLimits, SnapshotMetadata recovered) {
         this.logLimits = logLimits;
         checkpoints = settings.checkpoints;
@@ -112,7 +121,7 @@ public final class SnapshotSchedule {
         growthPercent = settings.snapshotGrowthPercent;
         exactEntries = settings.snapshotEntriesGiven && !settings.snapshotGrowthGiven;
         exactBytes = settings.snapshotBytesGiven && !settings.snapshotGrowthGiven;
-        verifyDelayNanos = settings.electionTicks * settings.tickNanos;
+        electionNanos = settings.electionTicks * settings.tickNanos;
         newest = recovered;
         awaitsSize = recovered.index() > 0 && !checkpoints;
     }
@@ -159,6 +168,18 @@ public final class SnapshotSchedule {
         return !underWay && (wanted || intervalElapsed || limitReached);
     }
 
+    /** Tells whether a snapshot that must eventually succeed may start now. The pause doubles after each failure. */
+    boolean isAttemptDue(long nowNanos) {
+        if (underWay) {
+            return false;
+        }
+        if (!isPausing) {
+            isPausing = true;
+            pausedNanos = nowNanos;
+        }
+        return nowNanos - pausedNanos >= backoff * electionNanos;
+    }
+
     boolean hasRequests() {
         return waiting.stream().anyMatch(NodeRequest::isOpen);
     }
@@ -176,7 +197,7 @@ public final class SnapshotSchedule {
     public void onTransferFailed(long nowNanos) {
         if (!transferFailed && !underWay) {
             transferFailed = true;
-            verifyAtNanos = nowNanos + verifyDelayNanos;
+            verifyAtNanos = nowNanos + electionNanos;
         }
     }
 
@@ -237,6 +258,8 @@ public final class SnapshotSchedule {
         demanded = false;
         transferFailed = false;
         obsolete = false;
+        backoff = Math.min(Math.max(1, 2 * backoff), MAX_BACKOFF);
+        isPausing = false;
         startCounting();
     }
 
@@ -245,6 +268,7 @@ public final class SnapshotSchedule {
         newest = snapshot;
         writtenBytes = bytes;
         awaitsSize = false;
+        backoff = 0;
     }
 
     /**

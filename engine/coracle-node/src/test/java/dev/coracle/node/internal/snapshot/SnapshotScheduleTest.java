@@ -54,6 +54,27 @@ class SnapshotScheduleTest {
     }
 
     @Test
+    void thePauseAfterAFailedSnapshotDoubles() {
+        NodeConfig config = NodeConfig.builder()
+                .id(1)
+                .clock(() -> 0)
+                .tickNanos(100)
+                .electionTicks(10)
+                .build();
+        SnapshotSchedule schedule = schedule(config, Long.MAX_VALUE, SnapshotMetadata.EMPTY);
+        long now = 0;
+        for (long pause : new long[] {0, 1000, 2000, 4000}) {
+            assertThat(schedule.isAttemptDue(now)).isEqualTo(pause == 0);
+            assertThat(schedule.isAttemptDue(now + pause - 1)).isFalse();
+            assertThat(schedule.isAttemptDue(now + pause)).isTrue();
+            schedule.begin();
+            now += 1_000_000;
+            assertThat(schedule.isAttemptDue(now)).isFalse();
+            assertThat(schedule.finish(1)).isEmpty();
+        }
+    }
+
+    @Test
     void onlyDefaultLimitsWaitForTheLogToGrow() {
         assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(100))).isEqualTo(100);
         assertThat(entriesUntilDue(NodeConfig.builder().snapshotEntries(50_000)))
