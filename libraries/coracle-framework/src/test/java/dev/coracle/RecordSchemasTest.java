@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -397,6 +398,10 @@ class RecordSchemasTest {
         record Created(long id, String name) {}
     }
 
+    interface Visits {
+        record Created(long id, long seconds) {}
+    }
+
     private static final byte[] ORDER = Codec.records(Orders.Created.class).encode(new Orders.Created(1, 500));
     private static final byte[] USER = Codec.records(Users.Created.class).encode(new Users.Created(2, "ann"));
 
@@ -423,10 +428,82 @@ class RecordSchemasTest {
         assertThat(start(member(0, calling(decode))).propose(2L).join()).isEqualTo(2);
     }
 
+    /** Encodes an order for an empty command. Any other command is a value that its caller has encoded. */
+    private static final class Inbox implements QueryableStateMachine<byte[], Long> {
+        private final ToLongFunction<byte[]> reader;
+        private byte[] value = {};
+
+        Inbox(ToLongFunction<byte[]> reader) {
+            this.reader = reader;
+        }
+
+        @Override
+        public Long apply(byte[] command) {
+            if (command.length == 0) {
+                return (long) Codec.records(Orders.Created.class).encode(new Orders.Created(1, 500)).length;
+            }
+            value = command;
+            return query(command);
+        }
+
+        @Override
+        public Long query(byte[] bytes) {
+            return reader.applyAsLong(bytes);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            byte[] bytes = Codec.list(Codec.bytes()).encode(List.of(value));
+            return out -> out.write(bytes);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            value = Codec.list(Codec.bytes()).decode(in.readAllBytes()).get(0);
+            var unused = value.length == 0 ? 0 : reader.applyAsLong(value);
+        }
+    }
+
+    private Raft<byte[], Long, Inbox> startInbox(ToLongFunction<byte[]> reader) throws Exception {
+        return start(at(0, Raft.builder(new Inbox(reader), Codec.bytes(), Codec.int64())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"command", "query"})
+    void anUnchangedProgramMayDecodeANamesakeThatACallerHasSent(String request) throws Exception {
+        Codec<Visits.Created> visits = Codec.records(Visits.Created.class);
+        ToLongFunction<byte[]> reader = bytes -> visits.decode(bytes).seconds();
+        try (var raft = startInbox(reader)) {
+            raft.propose(new byte[0]).join();
+            raft.snapshot().join();
+        }
+
+        var raft = startInbox(reader);
+        byte[] visit = visits.encode(new Visits.Created(3, 60));
+        assertThat((request.equals("query") ? raft.query(visit, TIMEOUT) : raft.propose(visit)).join())
+                .isEqualTo(60);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read", "restore"})
+    void anUnchangedProgramMayDecodeBytesThatANamesakeCannotHaveEncoded(String place) throws Exception {
+        ToLongFunction<byte[]> reader =
+                bytes -> Codec.records(Users.Created.class).decode(bytes).id();
+        try (var raft = startInbox(bytes -> 0)) {
+            raft.propose(new byte[0]).join();
+            if (place.equals("restore")) {
+                raft.propose(USER).join();
+            }
+            raft.snapshot().join();
+        }
+
+        assertThat(startInbox(reader).read(inbox -> inbox.query(USER)).join()).isEqualTo(2);
+    }
+
     @Test
     void anUnchangedFollowerTakesASnapshotAfterAReadHasUsedANamesake() throws Exception {
         UnaryOperator<Long> encode =
-                n -> (long) Codec.records(Orders.Created.class).encode(new Orders.Created(n, 500)).length;
+                n -> (long) Codec.records(Orders.Key.class).encode(new Orders.Key(n, "north")).length;
         var leader = start(member(0, calling(encode)).catchUpEntries(1));
         start(member(1, calling(encode)).join(addresses.get(0)).learner(true)).close();
         for (long i = 0; i < 5; i++) {
@@ -436,9 +513,7 @@ class RecordSchemasTest {
         leader.close();
 
         var follower = start(member(1, calling(encode)));
-        follower.read(
-                        Consistency.STALE,
-                        any -> Codec.records(Users.Created.class).encode(new Users.Created(2, "ann")))
+        follower.read(Consistency.STALE, any -> Codec.records(Users.Key.class).encode(new Users.Key("south", 2)))
                 .join();
         start(member(0, calling(encode)).catchUpEntries(1));
 

@@ -49,9 +49,16 @@ public final class ClassSchemas {
      *
      * @param inUse the names of the classes that the application still uses, and which therefore have no successor
      * @param decoding whether the classes are about to decode existing data
+     * @param samples the bytes of a value that a class decodes, where they are known
+     * @param loader the state machine's class loader
      */
     public static Comparison compare(
-            WriterSchema writer, Collection<Class<?>> readers, Set<String> inUse, boolean decoding) {
+            WriterSchema writer,
+            Collection<Class<?>> readers,
+            Set<String> inUse,
+            boolean decoding,
+            Map<Class<?>, byte[]> samples,
+            @Nullable ClassLoader loader) {
         CodecSchema written = writer.snapshots().plus(writer.stored());
         List<SchemaCompatibilityChecker.Change> changes = new ArrayList<>();
         Map<String, String> successors = new HashMap<>();
@@ -68,10 +75,11 @@ public final class ClassSchemas {
                                     && hasReplaced(
                                             type,
                                             written.typeOf(part),
-                                            isGone(written, part, reader),
+                                            isGone(written, part, reader, loader),
                                             decoding,
                                             writer.isComplete(),
-                                            writer.snapshots().has(part.name())))
+                                            writer.snapshots().has(part.name()))
+                                    && mayHaveEncoded(find(written, part, reader, loader), samples.get(reader)))
                     .min(Comparator.comparing((CodecSchema.Part part) ->
                                     !written.typeOf(part).name().equals(type.name()))
                             .thenComparingInt(
@@ -82,7 +90,7 @@ public final class ClassSchemas {
                 continue;
             }
             changes.addAll(changes(written, original, current));
-            if (!isRecorded && isGone(written, original, reader)) {
+            if (!isRecorded && isGone(written, original, reader, loader)) {
                 successors.put(original.name(), reader.getName());
             }
         }
@@ -90,11 +98,23 @@ public final class ClassSchemas {
                 new SchemaChanges(changes.stream().distinct().toList()).misreading(), successors, hasUnknown);
     }
 
-    private static boolean isGone(CodecSchema written, CodecSchema.Part codec, Class<?> reader) {
+    private static boolean isGone(
+            CodecSchema written, CodecSchema.Part codec, Class<?> reader, @Nullable ClassLoader loader) {
         // The roles of declared codecs are not class names, and have no successors.
         return !CodecSchema.isRole(codec.name())
-                && load(new CodecSchema(List.of(codec), written.types()), reader.getClassLoader())
-                        .isEmpty();
+                && find(written, codec, reader, loader).isEmpty();
+    }
+
+    /** Returns a recorded class if it still exists. A reader from a library cannot see the application's classes. */
+    private static List<Class<?>> find(
+            CodecSchema written, CodecSchema.Part codec, Class<?> reader, @Nullable ClassLoader loader) {
+        CodecSchema recorded = new CodecSchema(List.of(codec), written.types());
+        List<Class<?>> found = load(recorded, reader.getClassLoader());
+        return found.isEmpty() ? load(recorded, loader) : found;
+    }
+
+    private static boolean mayHaveEncoded(List<Class<?>> existing, byte @Nullable [] sample) {
+        return sample == null || existing.stream().allMatch(type -> new RecordCodec<>(type).canDecode(sample));
     }
 
     /**

@@ -61,7 +61,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
 
     @Override
     public byte[] encode(T value) {
-        RecordCodecScope.onUse(type, false);
+        RecordCodecScope.onUse(type, null);
         BinaryValueWriter out = new BinaryValueWriter();
         values.write(Objects.requireNonNull(value, type.getSimpleName()), out);
         return out.toByteArray();
@@ -69,8 +69,18 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
 
     @Override
     public T decode(byte[] bytes) {
-        RecordCodecScope.onUse(type, true);
+        RecordCodecScope.onUse(type, bytes);
         return read(bytes, false);
+    }
+
+    /** Returns whether some value has these bytes. No scope notices this. */
+    boolean canDecode(byte[] bytes) {
+        try {
+            RecordCodecScope.run(RecordCodecScope.Listener.NONE, () -> read(bytes, false));
+            return true;
+        } catch (RuntimeException | LinkageError e) {
+            return false;
+        }
     }
 
     @Override

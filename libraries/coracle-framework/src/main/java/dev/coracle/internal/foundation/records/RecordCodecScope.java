@@ -7,10 +7,15 @@ public final class RecordCodecScope {
     /** Is notified before a codec encodes or decodes a value. */
     public interface Listener {
         /** The listener of code that need not be observed. */
-        Listener NONE = (type, decoding) -> {};
+        Listener NONE = (type, decoded, request) -> {};
 
-        /** May throw, which fails both the codec's call and the whole scope. */
-        void onUse(Class<?> type, boolean decoding);
+        /**
+         * May throw, which fails both the codec's call and the whole scope.
+         *
+         * @param decoded the bytes that the codec decodes, or null if it encodes
+         * @param request the encoded command or query that the scope handles, or no bytes
+         */
+        void onUse(Class<?> type, byte @Nullable [] decoded, byte[] request);
     }
 
     /** The code that a scope observes. */
@@ -25,7 +30,10 @@ public final class RecordCodecScope {
 
     private static final ThreadLocal<@Nullable RecordCodecScope> CURRENT = new ThreadLocal<>();
 
+    private static final byte[] NO_REQUEST = {};
+
     private final Listener listener;
+    private byte[] request = NO_REQUEST;
     private @Nullable RuntimeException refusal;
     private @Nullable RecordCodecScope outer;
 
@@ -34,8 +42,10 @@ public final class RecordCodecScope {
         this.listener = listener;
     }
 
+    /** Begins the observation of the code that handles an encoded command or query. */
     @SuppressWarnings("ReferenceEquality")
-    public void enter() {
+    public void enter(byte[] handled) {
+        request = handled;
         outer = CURRENT.get();
         CURRENT.set(listener == Listener.NONE ? null : this);
     }
@@ -43,6 +53,7 @@ public final class RecordCodecScope {
     /** Ends the observation. If the listener has thrown, so does this method, even if the observed code caught that. */
     public void exit() {
         CURRENT.set(outer);
+        request = NO_REQUEST;
         if (refusal != null) {
             throw refusal;
         }
@@ -51,8 +62,14 @@ public final class RecordCodecScope {
     /** Runs code in a new scope, and returns its result. */
     public static <T extends @Nullable Object, E extends Exception> T call(Listener listener, Code<T, E> code)
             throws E {
+        return call(listener, NO_REQUEST, code);
+    }
+
+    /** Runs the code that handles an encoded request in a new scope, and returns its result. */
+    public static <T extends @Nullable Object, E extends Exception> T call(
+            Listener listener, byte[] request, Code<T, E> code) throws E {
         RecordCodecScope scope = new RecordCodecScope(listener);
-        scope.enter();
+        scope.enter(request);
         try {
             return code.run();
         } finally {
@@ -68,11 +85,11 @@ public final class RecordCodecScope {
         });
     }
 
-    static void onUse(Class<?> type, boolean decoding) {
+    static void onUse(Class<?> type, byte @Nullable [] decoded) {
         RecordCodecScope scope = CURRENT.get();
         if (scope != null && type != CodecSchema.class) {
             try {
-                scope.listener.onUse(type, decoding);
+                scope.listener.onUse(type, decoded, scope.request);
             } catch (RuntimeException e) {
                 scope.refusal = e;
                 throw e;

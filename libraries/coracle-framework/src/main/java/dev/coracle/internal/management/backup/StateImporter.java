@@ -76,8 +76,8 @@ public record StateImporter(MemberConfiguration<?, ?, ?> settings, World world) 
                 START,
                 new SnapshotHeader(table, ClientSessionTable.none(), null, settings.isOnDisk()));
         Set<Class<?>> written = new HashSet<>();
-        RecordCodecScope.Listener observer = (type, decoding) -> {
-            if (!decoding) {
+        RecordCodecScope.Listener observer = (type, decoded, request) -> {
+            if (decoded == null) {
                 written.add(type);
             }
         };

@@ -252,7 +252,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             answer = ApplicationCodeInvoker.call(
                     bytes -> machine instanceof DecidingStateMachine
                             ? CallbackDispatcher.withoutWaits(() -> ask(bytes, leftNanos))
-                            : RecordCodecScope.call(records, () -> ask(bytes, leftNanos)),
+                            : RecordCodecScope.call(records, bytes, () -> ask(bytes, leftNanos)),
                     query);
         } catch (ApplicationCodeInvoker.FailedException e) {
             fail(reply, RpcClientUtils.cause(e.thrown()), false);

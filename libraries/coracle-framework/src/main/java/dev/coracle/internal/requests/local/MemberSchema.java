@@ -1,5 +1,7 @@
 package dev.coracle.internal.requests.local;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.foundation.records.ClassSchemas;
@@ -14,8 +16,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -27,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * the {@link MemberSchemaStore} before its bytes can outlive the process. Thread-safe.
  */
 public final class MemberSchema {
+    /** The size of the largest value that a restore keeps as evidence of its writer. */
+    private static final int MAX_SAMPLE_BYTES = 1 << 20;
+
     private final MemberSchemaStore file;
     private final @Nullable Class<?> commandType;
     private final @Nullable ClassLoader loader;
@@ -48,16 +55,25 @@ public final class MemberSchema {
     }
 
     /** Observes a codec whose values may stay encoded across a restart, as in a row, a timer or an event. */
-    public void onStoredUse(Class<?> type, boolean decoding) {
+    public void onStoredUse(Class<?> type, byte @Nullable [] decoded, byte[] request) {
         // The commands of the log are compared as declared codecs.
-        if (!(decoding && type == commandType) && !stored.contains(type)) {
-            onFirstStoredUse(type, decoding);
+        if (!(decoded != null && type == commandType) && !stored.contains(type)) {
+            onFirstStoredUse(type, decoded, request);
         }
     }
 
-    private synchronized void onFirstStoredUse(Class<?> type, boolean decoding) {
+    private synchronized void onFirstStoredUse(Class<?> type, byte @Nullable [] decoded, byte[] request) {
         List<Class<?>> types = List.of(type);
-        ClassSchemas.Comparison comparison = check(types, decoding, "the stored records");
+        boolean decoding = decoded != null;
+        Map<Class<?>, byte[]> samples = decoded == null ? Map.of() : Map.of(type, decoded);
+        // A value inside the request was encoded by a caller, whose classes are not recorded.
+        boolean isFromCaller = decoded != null
+                && decoded.length <= request.length
+                && new String(request, ISO_8859_1).contains(new String(decoded, ISO_8859_1));
+        WriterSchema writer = isFromCaller ? file.served().withComplete(false) : file.served();
+        ClassSchemas.Comparison comparison =
+                ClassSchemas.compare(writer, types, namesInUse(types), decoding, samples, loader);
+        file.require(comparison.changes(), WriterSchema.UNKNOWN, "the stored records");
         // If an unknown class decodes a value, then some writer was not observed, such as a client.
         file.update(schema -> schema.withSuccessors(comparison.successors())
                 .plusStored(ClassSchemas.of(types))
@@ -65,9 +81,10 @@ public final class MemberSchema {
         stored.add(type);
     }
 
-    private synchronized ClassSchemas.Comparison check(Collection<Class<?>> types, boolean decoding, String data) {
-        ClassSchemas.Comparison comparison = ClassSchemas.compare(file.served(), types, namesInUse(types), decoding);
-        file.require(comparison.changes(), WriterSchema.UNKNOWN, data);
+    private synchronized ClassSchemas.Comparison checkRestore(Set<Class<?>> types, Map<Class<?>, byte[]> samples) {
+        ClassSchemas.Comparison comparison =
+                ClassSchemas.compare(file.served(), types, namesInUse(types), true, samples, loader);
+        file.require(comparison.changes(), WriterSchema.UNKNOWN, "the snapshot");
         return comparison;
     }
 
@@ -85,7 +102,7 @@ public final class MemberSchema {
      */
     public synchronized void admit(WriterSchema leader) {
         try {
-            inherit(leader, new HashSet<>(), "the data of this new member's leader");
+            inherit(leader, stored, "the data of this new member's leader");
         } catch (MismatchException e) {
             // The classes that have written the initial state must not keep a corrected application out.
             file.update(schema -> WriterSchema.of(schema.declared()));
@@ -111,13 +128,17 @@ public final class MemberSchema {
         inherit(leader, readers, "the leader's snapshot");
     }
 
-    /** Compares the given classes with a leader's, and also those whose first use has passed. */
+    /** Compares the classes that will decode a leader's data with the leader's, and also those whose first use has passed. */
     private void inherit(WriterSchema leader, Set<Class<?>> readers, String data) {
-        readers.addAll(stored);
         // The leader has not observed the classes that only this member's reads have used.
-        SchemaChanges classes = ClassSchemas.compare(leader.withComplete(false), readers, namesInUse(readers), true)
-                .changes();
-        file.require(file.changesFrom(leader).plus(classes), leader, data);
+        WriterSchema writer = leader.withComplete(false);
+        Set<String> inUse = namesInUse(readers);
+        SchemaChanges changes = file.changesFrom(leader)
+                .plus(ClassSchemas.compare(writer, readers, inUse, true, Map.of(), loader)
+                        .changes())
+                .plus(ClassSchemas.compare(writer, stored, inUse, false, Map.of(), loader)
+                        .changes());
+        file.require(changes, leader, data);
         file.inherit(leader);
     }
 
@@ -132,11 +153,11 @@ public final class MemberSchema {
             @Override
             public PinnedState snapshot() {
                 Set<Class<?>> used = new HashSet<>();
-                PinnedState pinned = RecordCodecScope.call(noting(used, false), machine::snapshot);
+                PinnedState pinned = RecordCodecScope.call(noting(used, null), machine::snapshot);
                 return new PinnedState() {
                     @Override
                     public void writeTo(OutputStream out) throws IOException {
-                        RecordCodecScope.run(noting(used, false), () -> pinned.writeTo(out));
+                        RecordCodecScope.run(noting(used, null), () -> pinned.writeTo(out));
                         onSnapshot(used);
                     }
 
@@ -150,27 +171,32 @@ public final class MemberSchema {
             @Override
             public void restore(InputStream in) throws IOException {
                 Set<Class<?>> used = new HashSet<>();
+                Map<Class<?>, byte[]> samples = new HashMap<>();
                 try {
-                    RecordCodecScope.run(noting(used, true), () -> machine.restore(in));
+                    RecordCodecScope.run(noting(used, samples), () -> machine.restore(in));
                 } catch (IOException | RuntimeException e) {
                     // A mismatch explains the failure better than the codec can.
-                    var unused = check(used, true, "the snapshot");
+                    var unused = checkRestore(used, samples);
                     throw e;
                 }
-                ClassSchemas.Comparison comparison = check(used, true, "the snapshot");
+                ClassSchemas.Comparison comparison = checkRestore(used, samples);
                 file.update(schema -> schema.withSuccessors(comparison.successors()));
                 onSnapshot(used);
             }
         };
     }
 
-    /** Returns a listener that collects the classes of a snapshot. The values that it merely copies are not among them. */
-    private RecordCodecScope.Listener noting(Set<Class<?>> used, boolean restoring) {
-        return (type, decoding) -> {
-            if (decoding == restoring) {
-                used.add(type);
-            } else {
-                onStoredUse(type, decoding);
+    /**
+     * Returns a listener that collects the classes of a snapshot. The values that it merely copies are not among them.
+     *
+     * @param samples receives the first value of each class in a restore, and is null while a snapshot is written
+     */
+    private RecordCodecScope.Listener noting(Set<Class<?>> used, @Nullable Map<Class<?>, byte[]> samples) {
+        return (type, decoded, request) -> {
+            if ((decoded == null) != (samples == null)) {
+                onStoredUse(type, decoded, request);
+            } else if (used.add(type) && samples != null && decoded != null && decoded.length <= MAX_SAMPLE_BYTES) {
+                samples.put(type, decoded);
             }
         };
     }

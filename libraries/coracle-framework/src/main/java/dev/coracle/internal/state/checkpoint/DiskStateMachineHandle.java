@@ -39,7 +39,7 @@ final class DiskStateMachineHandle {
     void prepare(Path directory, DirectoryChange change) throws StorageException {
         try {
             // The files that close writes are discarded, so their records do not count as stored.
-            RecordCodecScope.run((type, decoding) -> {}, this::close);
+            RecordCodecScope.run((type, decoded, request) -> {}, this::close);
         } catch (Exception e) {
             throw failure("the state machine cannot be closed for a restore", e, "Restart the member");
         }

@@ -203,8 +203,8 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     @Override
     public void end() {
         RecordCodecScope.run(
-                (type, decoding) -> {
-                    if (!decoding) {
+                (type, decoded, request) -> {
+                    if (decoded == null) {
                         codecs.add(type);
                     }
                 },

@@ -300,7 +300,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     private @Nullable Object applyObserved(EntryInfo entry, byte[] data) {
-        entryScope.enter();
+        entryScope.enter(data);
         try {
             return applyEntry(entry, data);
         } finally {

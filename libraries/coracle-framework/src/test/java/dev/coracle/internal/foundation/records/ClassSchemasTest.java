@@ -2,7 +2,10 @@ package dev.coracle.internal.foundation.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +26,7 @@ class ClassSchemasTest {
     private static final CodecSchema DELETED = EXISTING.withNames(name -> "app.Session");
 
     private static boolean refuses(WriterSchema writer, Class<?> reader, boolean decoding) {
-        return !ClassSchemas.compare(writer, List.of(reader), Set.of(), decoding)
+        return !ClassSchemas.compare(writer, List.of(reader), Set.of(), decoding, Map.of(), null)
                 .changes()
                 .isEmpty();
     }
@@ -51,6 +54,32 @@ class ClassSchemasTest {
         assertThat(refuses(WriterSchema.UNKNOWN.withSnapshots(DELETED), Invoice.class, true))
                 .isTrue();
         assertThat(refuses(rows(EXISTING, true), Next.Session.class, true)).isTrue();
+    }
+
+    @Test
+    void aClassThatOnlyTheStateMachineCanLoadHasNoSuccessor() throws Exception {
+        URL classes = getClass().getProtectionDomain().getCodeSource().getLocation();
+        ClassLoader library = new URLClassLoader(new URL[] {classes}, null) {
+            @Override
+            protected Class<?> findClass(String name) throws ClassNotFoundException {
+                if (name.equals(Session.class.getName())) {
+                    throw new ClassNotFoundException(name);
+                }
+                return super.findClass(name);
+            }
+        };
+        List<Class<?>> readers = List.of(library.loadClass(Next.Session.class.getName()));
+
+        var comparison = ClassSchemas.compare(
+                rows(EXISTING, true),
+                readers,
+                Set.of(),
+                false,
+                Map.of(),
+                getClass().getClassLoader());
+
+        assertThat(comparison.changes().list()).isEmpty();
+        assertThat(comparison.successors()).isEmpty();
     }
 
     @Test
