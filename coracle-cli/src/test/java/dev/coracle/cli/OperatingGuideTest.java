@@ -131,6 +131,7 @@ class OperatingGuideTest {
         follow("./coracle store .*:60063 .*", "store ready: id 3, .*");
         follow("curl .*/health/ready", ".+");
         followStatus();
+        follow("./coracle cluster require --level 11", ".*11.*");
         follow("./coracle describe metadata data3", ".*term.*");
     }
 
