@@ -11,11 +11,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompactionStyle;
 import org.rocksdb.DBOptions;
+import org.rocksdb.DbPath;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -48,9 +51,12 @@ final class ColumnFamilies {
     }
 
     /** Opens the database with all its families, which must be declared. */
-    RocksDB openDatabase() throws IOException, RocksDBException {
+    RocksDB openDatabase(boolean imported) throws IOException, RocksDBException {
         List<String> names = storedNames();
         requireAmong(declared, names, "Declare them in columnFamilies(), or run the version that wrote them");
+        if (imported && !names.isEmpty()) {
+            requireOneTableDirectory(names);
+        }
         if (names.size() <= 1) {
             RocksDB db = RocksDB.open(options, directory.toString());
             handles.put(DEFAULT, db.getDefaultColumnFamily());
@@ -58,15 +64,45 @@ final class ColumnFamilies {
         }
         try (DBOptions database = new DBOptions(options);
                 ColumnFamilyOptions family = new ColumnFamilyOptions(options)) {
-            List<ColumnFamilyDescriptor> descriptors = names.stream()
-                    .map(name -> new ColumnFamilyDescriptor(name.getBytes(UTF_8), family))
-                    .toList();
             List<ColumnFamilyHandle> opened = new ArrayList<>();
-            RocksDB db = RocksDB.open(database, directory.toString(), descriptors, opened);
+            RocksDB db = RocksDB.open(database, directory.toString(), descriptors(names, family), opened);
             for (int i = 0; i < names.size(); i++) {
                 handles.put(names.get(i), opened.get(i));
             }
             return db;
+        }
+    }
+
+    private static List<ColumnFamilyDescriptor> descriptors(List<String> names, ColumnFamilyOptions options) {
+        return names.stream()
+                .map(name -> new ColumnFamilyDescriptor(name.getBytes(UTF_8), options))
+                .toList();
+    }
+
+    /**
+     * Refuses a database whose tables were moved together from several {@code db_paths} or {@code cf_paths}. Its manifest
+     * keeps the number of each table's path, and RocksDB crashes the process if no such path is configured. This method
+     * therefore opens it with the maximum of four paths, which are different names of the same directory.
+     */
+    private void requireOneTableDirectory(List<String> names) throws IOException, RocksDBException {
+        List<DbPath> paths = Stream.iterate(directory, path -> path.resolve("."))
+                .limit(4)
+                .map(path -> new DbPath(path, Long.MAX_VALUE))
+                .toList();
+        try (DBOptions database = new DBOptions(options);
+                ColumnFamilyOptions family = new ColumnFamilyOptions(options)) {
+            database.setDbPaths(paths);
+            // FIFO compaction does not allow several paths.
+            family.setCompactionStyle(CompactionStyle.LEVEL).setDisableAutoCompactions(true);
+            // Opening it read-only would crash if the manifest tracks the write-ahead logs.
+            try (RocksDB db =
+                    RocksDB.open(database, directory.toString(), descriptors(names, family), new ArrayList<>())) {
+                if (db.getLiveFilesMetaData().stream()
+                        .anyMatch(table -> table.path().endsWith("."))) {
+                    throw new IOException("it was written with several db_paths or cf_paths, but a state machine has"
+                            + " only one directory. Copy its rows into an ordinary database, and import that");
+                }
+            }
         }
     }
 

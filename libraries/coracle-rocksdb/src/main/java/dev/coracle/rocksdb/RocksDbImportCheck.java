@@ -8,9 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.rocksdb.RocksDBException;
 
 /** Checks that a directory holds one whole RocksDB database, and nothing that an import would drop. */
 final class RocksDbImportCheck {
@@ -22,8 +24,24 @@ final class RocksDbImportCheck {
     private static final Pattern OPTIONS = Pattern.compile("OPTIONS-(\\d+)");
     private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^ *wal_dir=(.+)$");
     private static final Pattern MERGE_OPERATOR = Pattern.compile("(?m)^ *merge_operator=(?!nullptr$)(.+)$");
+    private static final Pattern UNREADABLE_TABLE = Pattern.compile("for random read: .*?(\\d+\\.sst):");
+    private static final Pattern PREPARED = Pattern.compile("WAL contains prepared|WritePrepared/WriteUnprepared txn");
+    private static final String TRANSACTIONS = "it is a TransactionDB, whose logs may hold prepared transactions. Open"
+            + " it, finish those, flush all column families, and import a copy with only the newest .log file";
 
     private RocksDbImportCheck() {}
+
+    /** Explains why RocksDB cannot read the copy of a source, if its own message would mislead. */
+    static Optional<String> explain(Path copy, RocksDBException e) {
+        String message = String.valueOf(e.getMessage());
+        Matcher table = UNREADABLE_TABLE.matcher(message);
+        if (table.find() && Files.notExists(copy.resolve(table.group(1)))) {
+            return Optional.of("its table " + table.group(1) + " is missing. If it was written with db_paths or"
+                    + " cf_paths, copy its rows into an ordinary database, and import that. Otherwise import a complete"
+                    + " copy");
+        }
+        return PREPARED.matcher(message).find() ? Optional.of(TRANSACTIONS) : Optional.empty();
+    }
 
     /** Returns the highest number in the names of one kind of file, or -1. */
     private static long highestNumber(List<String> names, Pattern kind) {
@@ -52,12 +70,12 @@ final class RocksDbImportCheck {
 
     static void requireOneDatabase(Path source) throws IOException {
         if (!Files.exists(source.resolve("CURRENT"))) {
-            throw new IOException("it is no RocksDB database. Pass the directory that has the file CURRENT");
+            throw new IOException("it is not a RocksDB database. Pass the directory that has the file CURRENT");
         }
         List<String> names = namesIn(source);
         for (String name : names) {
             if (!OWN_FILE.matcher(name).matches()) {
-                throw new IOException(name + " is no file of RocksDB, and would be lost. Move it away");
+                throw new IOException(name + " is not a file of RocksDB, and would be lost. Move it away");
             }
         }
         String options = optionsOf(source);
@@ -73,17 +91,28 @@ final class RocksDbImportCheck {
         requireOneMergeOperator(options);
         requireLogs(source, names, options);
         // A plain RocksDB refuses a prepared transaction in the logs that it replays, but skips the flushed logs.
-        if (options.contains("allow_2pc=true")
-                && names.stream().filter(LOG.asMatchPredicate()).count() > 1) {
-            throw new IOException("it is a TransactionDB, whose older logs may hold prepared transactions. Open it,"
-                    + " finish those, flush all column families, and import a copy with only the newest .log file");
+        if (options.contains("allow_2pc=true") && mayHaveFlushedLog(source, names)) {
+            throw new IOException(TRANSACTIONS);
         }
+    }
+
+    private static boolean mayHaveFlushedLog(Path source, List<String> names) {
+        List<String> logs = names.stream().filter(LOG.asMatchPredicate()).toList();
+        // RocksDB 8 leaves an empty log out of a checkpoint, so the only log there need not be the newest.
+        return logs.size() > 1
+                || (isCheckpoint(names)
+                        && logs.stream()
+                                .anyMatch(log -> source.resolve(log).toFile().length() > 0));
+    }
+
+    private static boolean isCheckpoint(List<String> names) {
+        return !names.contains("IDENTITY");
     }
 
     /** RocksDB does not miss a write-ahead log, and opens the database without its latest changes. */
     private static void requireLogs(Path source, List<String> names, String options) throws IOException {
-        // A checkpoint has no IDENTITY file. Its options still name the original's logs, which have moved on.
-        boolean isCheckpoint = !names.contains("IDENTITY");
+        // A checkpoint's options still name the original's logs, which have moved on.
+        boolean isCheckpoint = isCheckpoint(names);
         boolean hasLog = highestNumber(names, LOG) >= 0;
         Matcher directory = WAL_DIRECTORY.matcher(options);
         if (!(isCheckpoint && hasLog) && directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {

@@ -154,7 +154,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
         String imported = directory.equals(importDirectory) ? RocksDbImportCheck.optionsOf(directory) : "";
         try {
-            open = StateMachineDatabase.open(directory, columnFamilies(), this::configure);
+            open = StateMachineDatabase.open(directory, columnFamilies(), this::configure, !imported.isEmpty());
         } catch (RocksDBException e) {
             throw new IOException(explain(directory, e), e);
         }
@@ -541,6 +541,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     private String explain(Path directory, RocksDBException e) {
         String cause = " (" + e.getMessage() + "). ";
+        Optional<String> refusal =
+                directory.equals(importDirectory) ? RocksDbImportCheck.explain(directory, e) : Optional.empty();
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
         if (RocksDbErrorClassifier.isMisuse(e)) {
             return "RocksDB in " + directory + " refuses a call or an option" + cause + "Correct the state machine";
         }

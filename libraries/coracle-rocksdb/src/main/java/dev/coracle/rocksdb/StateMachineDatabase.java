@@ -80,13 +80,17 @@ final class StateMachineDatabase {
     }
 
     private StateMachineDatabase(
-            Path directory, StateMachineDatabaseOptions options, List<String> declared, SharedRocksDbMemory memory)
+            Path directory,
+            StateMachineDatabaseOptions options,
+            List<String> declared,
+            SharedRocksDbMemory memory,
+            boolean imported)
             throws IOException, RocksDBException {
         this.directory = directory;
         this.options = options;
         this.memory = memory;
         families = new ColumnFamilies(directory, options, declared);
-        db = families.openDatabase();
+        db = families.openDatabase(imported);
         views = new OpenViews(directory);
         unlogged = new WriteOptions().setDisableWAL(true);
         scanning = options.newReadOptions();
@@ -94,7 +98,8 @@ final class StateMachineDatabase {
     }
 
     /** Opens a database, or creates it in an empty directory. */
-    static StateMachineDatabase open(Path directory, List<String> families, Consumer<Options> configure)
+    static StateMachineDatabase open(
+            Path directory, List<String> families, Consumer<Options> configure, boolean imported)
             throws IOException, RocksDBException {
         Env.getDefault()
                 .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.HIGH)
@@ -106,7 +111,7 @@ final class StateMachineDatabase {
             configure.accept(
                     options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
             options.makeSafe();
-            opened = new StateMachineDatabase(directory, options, families, memory);
+            opened = new StateMachineDatabase(directory, options, families, memory, imported);
             SharedRocksDbMemory.add(opened);
             return opened;
         } finally {

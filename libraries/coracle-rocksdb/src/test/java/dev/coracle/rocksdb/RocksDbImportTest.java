@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -37,10 +38,13 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.DBOptions;
 import org.rocksdb.DbPath;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
@@ -50,6 +54,7 @@ import org.rocksdb.StringAppendOperator;
 import org.rocksdb.TransactionDB;
 import org.rocksdb.TransactionDBOptions;
 import org.rocksdb.TtlDB;
+import org.rocksdb.TxnDBWritePolicy;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteOptions;
 
@@ -254,9 +259,9 @@ class RocksDbImportTest {
     @Test
     void anEmptyDatabaseAndOtherFilesAreRefused() throws Exception {
         Path other = Files.writeString(source.resolve("users.db"), "data");
-        assertRefused("no RocksDB database");
+        assertRefused("not a RocksDB database");
         RocksDB.open(source.toString()).close();
-        assertRefused("users.db is no file of RocksDB");
+        assertRefused("users.db is not a file of RocksDB");
         Files.delete(other);
         assertRefused("found no data");
     }
@@ -450,6 +455,80 @@ class RocksDbImportTest {
                 .toList();
         for (Path log : logs.subList(0, logs.size() - 1)) {
             Files.delete(log);
+        }
+        importState();
+        assertRestoredRows(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(TxnDBWritePolicy.class)
+    void aPreparedTransactionInTheOnlyLogIsRefused(TxnDBWritePolicy policy) throws Exception {
+        Path checkpoint = root.resolve("checkpoint");
+        try (Options options = new Options().setCreateIfMissing(true);
+                var transactions = new TransactionDBOptions();
+                var write = new WriteOptions();
+                var db = TransactionDB.open(options, transactions.setWritePolicy(policy), source.toString());
+                var transaction = db.beginTransaction(write);
+                var checkpoints = Checkpoint.create(db)) {
+            db.put(bytes("a"), bytes("b"));
+            transaction.setName("undecided");
+            transaction.put(bytes("prepared"), bytes("b"));
+            transaction.prepare();
+            Path unflushed = Files.createDirectory(root.resolve("unflushed"));
+            for (Path file : sourceFiles().keySet()) {
+                Files.copy(file, unflushed.resolve(file.getFileName()));
+            }
+            checkpoints.createCheckpoint(checkpoint.toString());
+            source = unflushed;
+        }
+        assertRefused("may hold prepared transactions");
+
+        // RocksDB 8 leaves the empty log out of a checkpoint.
+        source = checkpoint;
+        for (Path file : sourceFiles().keySet()) {
+            if (Files.size(file) == 0) {
+                Files.delete(file);
+            }
+        }
+        assertRefused("may hold prepared transactions");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tablesOfASecondPathAreRefusedEvenAfterTheyWereMoved(boolean ofFamily) throws Exception {
+        Path second = root.resolve("second");
+        List<DbPath> paths = List.of(new DbPath(source, 1), new DbPath(second, Long.MAX_VALUE));
+        try (Options options = new Options().setCreateIfMissing(true);
+                var compaction = new CompactRangeOptions();
+                RocksDB db = RocksDB.open(
+                        ofFamily ? options.setCfPaths(paths) : options.setDbPaths(paths), source.toString())) {
+            db.put(bytes("a"), bytes("b"));
+            db.compactRange(db.getDefaultColumnFamily(), null, null, compaction.setTargetPathId(1));
+        }
+        Path table = fileIn(second, ".sst");
+        assertRefused("its table " + table.getFileName() + " is missing. If it was written with db_paths");
+
+        Files.move(table, source.resolve(table.getFileName()));
+        assertRefused("several db_paths or cf_paths");
+    }
+
+    @Test
+    void aManifestMayTrackTheWriteAheadLogs() throws Exception {
+        Properties tracking = new Properties();
+        tracking.setProperty("track_and_verify_wals_in_manifest", "true");
+        try (DBOptions database = DBOptions.getDBOptionsFromProps(tracking);
+                var family = new ColumnFamilyOptions();
+                var options = new Options(database, family);
+                var flush = new FlushOptions();
+                RocksDB db = RocksDB.open(options.setCreateIfMissing(true), source.toString());
+                var other = db.createColumnFamily(new ColumnFamilyDescriptor(bytes("other"), family))) {
+            // The unflushed family keeps the closed log alive.
+            db.put(other, bytes("a"), bytes("b"));
+            db.put(bytes("a"), bytes("b"));
+            db.flush(flush);
+            db.put(bytes("b"), bytes("b"));
+            db.syncWal();
+            db.dropColumnFamily(other);
         }
         importState();
         assertRestoredRows(2);

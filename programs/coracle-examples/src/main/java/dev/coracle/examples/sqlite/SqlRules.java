@@ -142,7 +142,7 @@ final class SqlRules {
 
     static Sql.Statement checkQuery(Sql.Request request) {
         if (!(request instanceof Sql.Statement query)) {
-            throw new CommandRefusedException("a transaction is no query. Propose it instead");
+            throw new CommandRefusedException("a transaction is not a query. Propose it instead");
         }
         SqlTokens sql = single(query);
         refuseIf(!sql.has(QUERY) || sql.has(STATEMENTS), sql, "a query must be a SELECT. Propose a transaction");
