@@ -13,4 +13,12 @@ public interface Clock {
     default long timeMillis() {
         return nanoTime() / 1_000_000;
     }
+
+    /**
+     * Returns the nanoseconds for which the current thread has run, since an arbitrary origin. The default returns
+     * {@link #nanoTime}, as if the thread never waited.
+     */
+    default long threadCpuNanos() {
+        return nanoTime();
+    }
 }

@@ -195,7 +195,7 @@ public final class ShardBatchBuilder {
      */
     private static void fill(
             List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {
-        // The threads of new tasks often preempt this one. Without extra time, a batch would then hold a single round.
+        // Starting tasks may have used up the turn. Without extra time, a batch would then hold a single round.
         long spentNanos = turn.elapsedNanos();
         long endNanos = spentNanos + Math.min(spentNanos, MAX_EXTRA_NANOS);
         for (int round = 0; round < MAX_ROUNDS && !sources.isEmpty(); round++) {

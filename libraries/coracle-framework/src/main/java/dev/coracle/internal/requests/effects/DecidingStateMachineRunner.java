@@ -39,12 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         implements StateMachineCallTask.Receiver<R>, PausableLeaderBackgroundWork {
     /**
-     * The maximum time that the state machine may spend on one batch of calls. It is short because queries, and other
-     * groups that share the applier threads, have to wait in the meantime.
-     */
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-    /**
      * The failure that is reported if the state machine throws while handling a call. The caller may retry the call,
      * but the framework does not automatically retry it on the next leader.
      */
@@ -374,7 +368,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     private final class Turn implements DecidingStateMachine.Turn<C, R> {
         private final long term;
-        private final long beginNanos = timing.nanoTime();
+        private final TurnTimeLimit timeLimit = new TurnTimeLimit(timing.clock());
         private final List<Runnable> handovers = List.copyOf(holds);
         private final Instant now = Instant.ofEpochMilli(proposals.nowMillis());
         private final int level = proposals.logged().get().level();
@@ -405,7 +399,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         @Override
         public Optional<DecidingStateMachine.Call<C, R>> nextCall() {
             for (PendingLeaderCallQueue.Waiting<R> next = beginCall(); next != null; next = beginCall()) {
-                patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - beginNanos);
+                patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - timeLimit.beginNanos);
                 try {
                     return Optional.of(new Call(
                             this,
@@ -446,12 +440,12 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public boolean isOver() {
-            return elapsedNanos() >= TURN_NANOS || calls.term() != term;
+            return timeLimit.isReached() || calls.term() != term;
         }
 
         @Override
         public long elapsedNanos() {
-            return timing.nanoTime() - beginNanos;
+            return timeLimit.elapsedNanos();
         }
 
         @Override
