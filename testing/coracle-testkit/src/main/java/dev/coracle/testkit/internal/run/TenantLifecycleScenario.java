@@ -463,11 +463,12 @@ final class TenantLifecycleScenario {
                 : Optional.empty();
     }
 
+    /** Deletes a group even if its messages wait at a gap, which no operator of this scenario accepts. */
     private void delete(String name) {
         AtomicReference<String> failure = new AtomicReference<>("");
-        boolean deleted =
-                await(() -> failure.updateAndGet(last -> outcome(call("delete/1", client -> client.delete(name))))
-                        .isEmpty());
+        boolean deleted = await(() -> failure.updateAndGet(
+                        last -> outcome(call("deleteAndReport/1", client -> client.deleteAndReport(name))))
+                .isEmpty());
         CommonSimulationSteps.require(
                 Invariant.RECOVERY, deleted, name + " cannot be deleted: " + failure + ": " + cluster);
     }
