@@ -25,9 +25,8 @@ final class RocksDbImportCheck {
     private static final Pattern WAL_DIRECTORY = Pattern.compile("(?m)^ *wal_dir=(.+)$");
     private static final Pattern MERGE_OPERATOR = Pattern.compile("(?m)^ *merge_operator=(?!nullptr$)(.+)$");
     private static final Pattern UNREADABLE_TABLE = Pattern.compile("for random read: .*?(\\d+\\.sst):");
-    private static final Pattern PREPARED = Pattern.compile("WAL contains prepared|WritePrepared/WriteUnprepared txn");
-    private static final String TRANSACTIONS = "it is a TransactionDB, whose logs may hold prepared transactions. Open"
-            + " it, finish those, flush all column families, and import a copy with only the newest .log file";
+    private static final Pattern SPECIAL_REPLAY =
+            Pattern.compile("(?m)^ *(allow_2pc=true|inplace_update_support=true|wal_filter=(?!nullptr$).+)$");
 
     private RocksDbImportCheck() {}
 
@@ -40,7 +39,7 @@ final class RocksDbImportCheck {
                     + " cf_paths, copy its rows into an ordinary database, and import that. Otherwise import a complete"
                     + " copy");
         }
-        return PREPARED.matcher(message).find() ? Optional.of(TRANSACTIONS) : Optional.empty();
+        return Optional.empty();
     }
 
     /** Returns the highest number in the names of one kind of file, or -1. */
@@ -90,29 +89,33 @@ final class RocksDbImportCheck {
         }
         requireOneMergeOperator(options);
         requireLogs(source, names, options);
-        // A plain RocksDB refuses a prepared transaction in the logs that it replays, but skips the flushed logs.
-        if (options.contains("allow_2pc=true") && mayHaveFlushedLog(source, names)) {
-            throw new IOException(TRANSACTIONS);
+        requireOrdinaryReplay(source, names, options);
+    }
+
+    /**
+     * Refuses logs that a plain RocksDB may replay differently from their application. It skips a TransactionDB's
+     * prepared transactions in flushed logs, and reorders the writes of two write policies, which the options do not
+     * record. It also lacks the application's WAL filter and its callback for in-place updates.
+     */
+    private static void requireOrdinaryReplay(Path source, List<String> names, String options) throws IOException {
+        Matcher option = SPECIAL_REPLAY.matcher(options);
+        if (!option.find()) {
+            return;
         }
-    }
-
-    private static boolean mayHaveFlushedLog(Path source, List<String> names) {
-        List<String> logs = names.stream().filter(LOG.asMatchPredicate()).toList();
-        // RocksDB 8 leaves an empty log out of a checkpoint, so the only log there need not be the newest.
-        return logs.size() > 1
-                || (isCheckpoint(names)
-                        && logs.stream()
-                                .anyMatch(log -> source.resolve(log).toFile().length() > 0));
-    }
-
-    private static boolean isCheckpoint(List<String> names) {
-        return !names.contains("IDENTITY");
+        for (String name : names) {
+            if (LOG.matcher(name).matches() && Files.size(source.resolve(name)) > 0) {
+                throw new IOException("it has the option " + option.group(1)
+                        + ", so only its application can replay its write-ahead log. Open it in the same way as that"
+                        + " application, finish any prepared transactions, flush all column families, and close it."
+                        + " Then import a copy with only the newest .log file, truncated to 0 bytes");
+            }
+        }
     }
 
     /** RocksDB does not miss a write-ahead log, and opens the database without its latest changes. */
     private static void requireLogs(Path source, List<String> names, String options) throws IOException {
         // A checkpoint's options still name the original's logs, which have moved on.
-        boolean isCheckpoint = isCheckpoint(names);
+        boolean isCheckpoint = !names.contains("IDENTITY");
         boolean hasLog = highestNumber(names, LOG) >= 0;
         Matcher directory = WAL_DIRECTORY.matcher(options);
         if (!(isCheckpoint && hasLog) && directory.find() && !hasLogsOf(new File(directory.group(1)), source, names)) {

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.AbstractWalFilter;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
@@ -56,6 +57,8 @@ import org.rocksdb.TransactionDBOptions;
 import org.rocksdb.TtlDB;
 import org.rocksdb.TxnDBWritePolicy;
 import org.rocksdb.WALRecoveryMode;
+import org.rocksdb.WalProcessingOption;
+import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 @Tag("slow")
@@ -450,14 +453,84 @@ class RocksDbImportTest {
                 db.flush(flush);
             }
         }
+        keepOnlyTheNewestLog();
+        importState();
+        assertRestoredRows(2);
+    }
+
+    private void keepOnlyTheNewestLog() throws IOException {
         List<Path> logs = sourceFiles().keySet().stream()
                 .filter(file -> file.toString().endsWith(".log"))
                 .toList();
         for (Path log : logs.subList(0, logs.size() - 1)) {
             Files.delete(log);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(TxnDBWritePolicy.class)
+    void committedTransactionsAreImportedOnlyAfterAFlush(TxnDBWritePolicy policy) throws Exception {
+        try (Options options = new Options().setCreateIfMissing(true);
+                var transactions = new TransactionDBOptions();
+                var write = new WriteOptions();
+                var flush = new FlushOptions()) {
+            transactions.setWritePolicy(policy);
+            try (var db = TransactionDB.open(options, transactions, source.toString());
+                    var first = db.beginTransaction(write);
+                    var second = db.beginTransaction(write)) {
+                // Two policies give a whole transaction one sequence number. A plain RocksDB counts each row, and
+                // would therefore replay the deletion as older than the row that it deletes.
+                for (String key : List.of("a", "b", "c", "d")) {
+                    first.put(bytes(key), bytes("first"));
+                }
+                first.commit();
+                second.delete(bytes("d"));
+                for (String key : List.of("e", "f", "g", "h")) {
+                    second.put(bytes(key), bytes("second"));
+                }
+                second.commit();
+            }
+            assertRefused("allow_2pc=true, so only its application can replay");
+
+            try (var db = TransactionDB.open(options, transactions, source.toString())) {
+                db.flush(flush);
+            }
+        }
+        keepOnlyTheNewestLog();
         importState();
-        assertRestoredRows(2);
+        assertRestoredRows(7);
+    }
+
+    @Test
+    void aLogThatTheApplicationFiltersIsImportedOnlyAfterItsReplay() throws Exception {
+        try (var skipAll = new AbstractWalFilter() {
+                    @Override
+                    public void columnFamilyLogNumberMap(Map<Integer, Long> logs, Map<String, Integer> families) {}
+
+                    @Override
+                    public LogRecordFoundResult logRecordFound(
+                            long number, String file, WriteBatch batch, WriteBatch replacement) {
+                        return new LogRecordFoundResult(WalProcessingOption.IGNORE_CURRENT_RECORD, false);
+                    }
+
+                    @Override
+                    public String name() {
+                        return "SkipAll";
+                    }
+                };
+                Options options = new Options()) {
+            writeSource(plain -> plain.setWalFilter(skipAll));
+            assertRefused("wal_filter=SkipAll");
+            RocksDB.open(options.setWalFilter(skipAll), source.toString()).close();
+        }
+        importState();
+        assertRestoredRows(ROWS / 2);
+    }
+
+    @Test
+    void aLogOfUpdatesInPlaceIsRefused() throws Exception {
+        writeSource(options -> options.setAllowConcurrentMemtableWrite(false).setInplaceUpdateSupport(true));
+        assertRefused("inplace_update_support=true");
     }
 
     @ParameterizedTest
@@ -481,7 +554,7 @@ class RocksDbImportTest {
             checkpoints.createCheckpoint(checkpoint.toString());
             source = unflushed;
         }
-        assertRefused("may hold prepared transactions");
+        assertRefused("prepared transactions");
 
         // RocksDB 8 leaves the empty log out of a checkpoint.
         source = checkpoint;
@@ -490,7 +563,7 @@ class RocksDbImportTest {
                 Files.delete(file);
             }
         }
-        assertRefused("may hold prepared transactions");
+        assertRefused("prepared transactions");
     }
 
     @ParameterizedTest
