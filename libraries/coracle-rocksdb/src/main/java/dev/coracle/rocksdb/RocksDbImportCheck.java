@@ -27,6 +27,9 @@ final class RocksDbImportCheck {
     private static final Pattern UNREADABLE_TABLE = Pattern.compile("for random read: .*?(\\d+\\.sst):");
     private static final Pattern SPECIAL_REPLAY =
             Pattern.compile("(?m)^ *(allow_2pc=true|inplace_update_support=true|wal_filter=(?!nullptr$).+)$");
+    private static final String OPEN_A_COPY = "Copy all its files into one new directory. Open that copy in the same"
+            + " way as its application, but without options that name other directories, such as wal_dir, where"
+            + " RocksDB would delete the original's files.";
 
     private RocksDbImportCheck() {}
 
@@ -39,7 +42,17 @@ final class RocksDbImportCheck {
                     + " cf_paths, copy its rows into an ordinary database, and import that. Otherwise import a complete"
                     + " copy");
         }
+        if (RocksDbErrorClassifier.isDamage(e) && !RocksDbErrorClassifier.isNewerFormat(e)) {
+            return Optional.of("it is damaged, or only its application can read it, as with encryption, a stacked"
+                    + " BlobDB, another table format or recycled logs (" + message + "). Import the database of"
+                    + " another replica, or recover this one, which drops the changes that follow any damage: "
+                    + OPEN_A_COPY + " Then copy its rows into an ordinary database, and import that");
+        }
         return Optional.empty();
+    }
+
+    static boolean hasSeveralLogs(Path directory) throws IOException {
+        return namesIn(directory).stream().filter(LOG.asMatchPredicate()).count() > 1;
     }
 
     /** Returns the highest number in the names of one kind of file, or -1. */
@@ -80,8 +93,8 @@ final class RocksDbImportCheck {
         String options = optionsOf(source);
         if (options.isEmpty()) {
             throw new IOException("it has no OPTIONS file, which alone tells how to read its values and where its"
-                    + " write-ahead log is. Copy that file too. If it is lost, open and close a copy with RocksDB in"
-                    + " the same way as the application that wrote it, and import that");
+                    + " write-ahead log is. Copy that file too. If it is lost, let RocksDB write another: "
+                    + OPEN_A_COPY + " Then close the copy, and import it");
         }
         if (options.contains("TtlCompactionFilter")) {
             throw new IOException("it is a TtlDB, whose values end with a hidden timestamp, and whose rows would no"
@@ -105,9 +118,9 @@ final class RocksDbImportCheck {
         for (String name : names) {
             if (LOG.matcher(name).matches() && Files.size(source.resolve(name)) > 0) {
                 throw new IOException("it has the option " + option.group(1)
-                        + ", so only its application can replay its write-ahead log. Open it in the same way as that"
-                        + " application, finish any prepared transactions, flush all column families, and close it."
-                        + " Then import a copy with only the newest .log file, truncated to 0 bytes");
+                        + ", so only its application can replay its write-ahead log. " + OPEN_A_COPY
+                        + " Finish any prepared transactions, flush all column families, and close the copy. Then"
+                        + " import it with only the newest .log file, truncated to 0 bytes");
             }
         }
     }

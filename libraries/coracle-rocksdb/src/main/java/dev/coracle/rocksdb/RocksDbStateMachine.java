@@ -556,9 +556,6 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             return directory + " seems to be in the format of a newer RocksDB" + cause
                     + "Keep the files, and use the RocksDB that wrote them";
         }
-        if (RocksDbErrorClassifier.isDamage(e) && directory.equals(importDirectory)) {
-            return "it is damaged" + cause + "Import the database of another replica";
-        }
         if (RocksDbErrorClassifier.isDamage(e)) {
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"
                     + " join again with an empty directory";

@@ -22,6 +22,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -111,6 +112,10 @@ final class StateMachineDatabase {
             configure.accept(
                     options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
             options.makeSafe();
+            if (imported && RocksDbImportCheck.hasSeveralLogs(directory)) {
+                // RocksDB would tolerate a torn end of every log, and replay the next one on top of the gap.
+                options.setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency);
+            }
             opened = new StateMachineDatabase(directory, options, families, memory, imported);
             SharedRocksDbMemory.add(opened);
             return opened;

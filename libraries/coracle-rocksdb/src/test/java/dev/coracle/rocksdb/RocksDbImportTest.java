@@ -607,6 +607,35 @@ class RocksDbImportTest {
         assertRestoredRows(2);
     }
 
+    private static void tear(Path log) throws IOException {
+        byte[] intact = Files.readAllBytes(log);
+        Files.write(log, Arrays.copyOf(intact, intact.length - 1));
+    }
+
+    @Test
+    void aTornLastRecordOfTheOnlyLogIsDropped() throws Exception {
+        writeSource(options -> options);
+        tear(fileIn(source, ".log"));
+        importState();
+        assertRestoredRows(ROWS - 1);
+    }
+
+    @Test
+    void aTornOlderLogIsRefusedUntilItsApplicationRecoversIt() throws Exception {
+        writeSource(options -> options);
+        Path older = fileIn(source, ".log");
+        try (Options options = new Options().setAvoidFlushDuringRecovery(true);
+                RocksDB db = RocksDB.open(options, source.toString())) {
+            db.put(bytes("after the gap"), new byte[0]);
+        }
+        tear(older);
+        assertRefused("it is damaged");
+
+        RocksDB.open(source.toString()).close();
+        importState();
+        assertRestoredRows(ROWS - 1);
+    }
+
     @Test
     void damageInTheWriteAheadLogOrATableIsRefused() throws Exception {
         writeSource(options -> options);
