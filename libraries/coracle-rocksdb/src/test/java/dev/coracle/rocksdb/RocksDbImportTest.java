@@ -336,6 +336,25 @@ class RocksDbImportTest {
     }
 
     @Test
+    void aCopyWhoseOriginalHasMovedOnIsImportedWithoutTheLineWalDir() throws Exception {
+        Path wal = root.resolve("wal");
+        writeSource(options -> options.setWalDir(wal.toString()));
+        Path log = fileIn(wal, ".log");
+        Files.move(log, source.resolve(log.getFileName()));
+        Files.writeString(wal.resolve("999999.log"), "a later log of the original");
+        assertRefused("lack the line wal_dir");
+
+        try (Stream<Path> files = Files.list(source)) {
+            for (Path file :
+                    files.filter(f -> f.toString().contains("OPTIONS-")).toList()) {
+                Files.writeString(file, Files.readString(file).replaceAll(" *wal_dir=.*\\R", ""));
+            }
+        }
+        importState();
+        assertRestoredRows(ROWS);
+    }
+
+    @Test
     void theOldOptionsCannotHideTheCopiedWriteAheadLog() throws Exception {
         writeSource(options -> options);
         configure = options -> options.setWalDir(root.resolve("wal").toString());
