@@ -562,6 +562,10 @@
               <execution>
                 <id>javadoc-jar</id>
                 <goals><goal>jar</goal></goals>
+                <configuration>
+                  <!-- They are no API, and JDK 17's javadoc crashes on a type in a record of a package that it omits. -->
+                  <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
+                </configuration>
               </execution>
             </executions>
           </plugin>
