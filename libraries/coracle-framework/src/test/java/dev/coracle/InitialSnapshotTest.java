@@ -256,6 +256,23 @@ class InitialSnapshotTest {
     }
 
     @Test
+    void aFounderIsMarkedBeforeItsStateMachineRuns() throws Exception {
+        Sum machine = new Sum(external) {
+            @Override
+            public PinnedState snapshot() {
+                if (calls.isEmpty()) {
+                    assertThat(root.resolve("a/initial-snapshot")).hasBinaryContent(MARKED_UNCHANGED);
+                }
+                return super.snapshot();
+            }
+        };
+        try (var raft = builder("a", machine).start()) {
+            raft.propose(10L).join();
+        }
+        assertThat(machine.calls).containsExactly("snapshot", "restore", "snapshot", "apply");
+    }
+
+    @Test
     void aRefusedFounderIsRefusedAgainAlthoughItHasReceivedCommands() throws Exception {
         writeDirectoryOfEarlierRelease();
         external.set(0);

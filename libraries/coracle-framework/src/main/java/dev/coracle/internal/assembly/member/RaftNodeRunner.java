@@ -143,7 +143,7 @@ final class RaftNodeRunner {
             replica.log().event("the state machine's files are not reused, because they do not match the log");
         }
         if (marker != null && usesInitialSnapshot() && isFounder) {
-            if (started.view().term() == 0 && !marker.exists()) {
+            if (started.view().term() == 0 && marker.isEmpty()) {
                 marker.create();
             } else if (started.view().applied() == 0 && !settings.hasWorkingDirectory()) {
                 // A state machine with a working directory is not open yet, and will be opened in an empty one.

@@ -4,6 +4,7 @@ import dev.coracle.internal.foundation.base.FrameworkLogging;
 import dev.coracle.internal.foundation.bytes.Checksums;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
+import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -17,10 +18,10 @@ import org.slf4j.LoggerFactory;
  * If a crash prevents that snapshot, the file shows that the commands in the log have not been applied yet. Older
  * versions neither create nor read it.
  *
- * <p>The file is empty until it gets a copy of a small initial state. That copy resets the state machine of a member
- * that has no snapshot, but still has its whole log. The copy consists of a version byte, the
- * state, and a CRC-32C of both. The version byte alone records that the member could make no copy, and has therefore
- * applied no command without a snapshot. Release 10 ignores that byte.
+ * <p>The file starts as a version byte, which records that the member applies no command without a snapshot. Release 10
+ * creates an empty file instead, and ignores that byte. A small initial state is then appended, with a CRC-32C of the
+ * version and the state. That copy resets the state machine of a member that has no snapshot, but still has its whole
+ * log.
  */
 public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -40,47 +41,66 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         }
     }
 
-    /** Creates the file durably. A failure is only logged, because a failed snapshot does not fail a start either. */
-    public void create() {
-        try {
-            disk.createDurably(directory);
-            disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE).close();
-            disk.syncDirectory(directory);
+    /** Returns whether the file is missing, unreadable or empty. */
+    public boolean isEmpty() {
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
+            return file.size() == 0;
         } catch (IOException e) {
-            warn(e);
+            return true;
         }
     }
 
-    /** Stores the copy durably, because a crash may interrupt the trial restore that follows. Returns false if that fails. */
+    /** Creates the file durably, with only its version byte. */
+    public void create() throws StorageException {
+        try {
+            disk.createDurably(directory);
+            write(ByteBuffer.wrap(new byte[] {VERSION}));
+            disk.syncDirectory(directory);
+        } catch (IOException e) {
+            throw new StorageException(describe(e), e);
+        }
+    }
+
+    /** Stores the copy durably, because a crash may interrupt the trial restore. Returns false if that fails. */
     public boolean writeState(byte[] state) {
         ByteBuffer bytes = ByteBuffer.allocate(1 + state.length + Integer.BYTES)
                 .put(VERSION)
                 .put(state);
         bytes.putInt(Checksums.of(bytes, 0, bytes.position()));
-        return write(bytes.flip());
+        return tryToWrite(bytes.flip());
     }
 
     /** Discards any copy, and records that the member still has its initial state. */
     public void markUnchanged() {
-        var unused = write(ByteBuffer.wrap(new byte[] {VERSION}));
+        var unused = tryToWrite(ByteBuffer.wrap(new byte[] {VERSION}));
     }
 
+    /** Returns whether the file has its version byte, but no intact copy. */
     public boolean isMarkedUnchanged() {
-        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
-            return file.size() == 1;
+        try {
+            return !isEmpty() && readState() == null;
         } catch (IOException e) {
             return false;
         }
     }
 
-    private boolean write(ByteBuffer bytes) {
-        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE)) {
-            file.write(bytes, 0);
-            file.sync();
+    private boolean tryToWrite(ByteBuffer bytes) {
+        try {
+            write(bytes);
             return true;
         } catch (IOException e) {
-            warn(e);
+            LOG.warn("{}", describe(e));
             return false;
+        }
+    }
+
+    /** Overwrites the file in place, so that a failure or a crash cannot lose the version byte. */
+    private void write(ByteBuffer bytes) throws IOException {
+        try (DiskFile file = disk.open(directory.resolve(NAME), exists() ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
+            int size = bytes.remaining();
+            file.write(bytes, 0);
+            file.truncate(size);
+            file.sync();
         }
     }
 
@@ -99,7 +119,7 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         }
     }
 
-    private void warn(IOException e) {
-        LOG.warn("cannot create {} ({}): check the disk and its permissions", directory.resolve(NAME), e.toString());
+    private String describe(IOException e) {
+        return "cannot write " + directory.resolve(NAME) + " (" + e + "): check the disk's free space and permissions";
     }
 }
