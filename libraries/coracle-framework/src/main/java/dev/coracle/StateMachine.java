@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The initial members of a cluster take a snapshot before their first command. A member that restarts or joins
  * therefore calls {@link #restore} before {@code apply}. The state may be kept outside the heap, for example in a file,
- * provided that it is the same on all initial members at their first start, and that {@code restore} replaces all of it.
+ * provided that it is the same on all initial members at their first start, and that {@code restore} replaces all of
+ * it.
  *
  * <p>After a member has stopped, its state machine instance can be used to start a member again. If that member has no
  * snapshot, Coracle first resets the instance by restoring its initial state, on the thread that starts the member.

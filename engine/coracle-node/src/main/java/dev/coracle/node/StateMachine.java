@@ -121,9 +121,9 @@ public interface StateMachine {
     }
 
     /**
-     * Returns the index of an applied entry that no later start should replay, or 0. Unless a snapshot covers that entry,
-     * the node takes one, and retries with exponential backoff. The event loop's thread calls this, so it must be thread-safe and must not
-     * block.
+     * Returns the index of an applied entry that no later start should replay, or 0. Unless a snapshot covers that
+     * entry, the node takes one, and retries with exponential backoff. The event loop's thread calls this, so it must
+     * be thread-safe and must not block.
      */
     default long indexToCover() {
         return 0;

@@ -128,7 +128,10 @@ public final class MemberSchema {
         inherit(leader, readers, "the leader's snapshot");
     }
 
-    /** Compares the classes that will decode a leader's data with the leader's, and also those whose first use has passed. */
+    /**
+     * Compares the classes that will decode a leader's data with the leader's, and also those whose first use has
+     * passed.
+     */
     private void inherit(WriterSchema leader, Set<Class<?>> readers, String data) {
         // The leader has not observed the classes that only this member's reads have used.
         WriterSchema writer = leader.withComplete(false);
