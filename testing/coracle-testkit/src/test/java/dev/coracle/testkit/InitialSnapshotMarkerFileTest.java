@@ -24,17 +24,21 @@ class InitialSnapshotMarkerFileTest {
         return new InitialSnapshotMarkerFile(disk.process(), Path.of("/data"));
     }
 
+    private void failAll(Operation failing) {
+        disk.setFault((operation, path) -> {
+            if (operation == failing) {
+                throw new IOException("a disk fault");
+            }
+        });
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"CREATE_DIRECTORY", "OPEN", "WRITE", "SYNC", "SYNC_DIRECTORY"})
     void aFailedCreationIsReported(Operation failing) {
-        disk.setFault((operation, path) -> {
-            if (operation == failing) {
-                throw new IOException("No space left on device");
-            }
-        });
+        failAll(failing);
         assertThatThrownBy(marker()::create)
                 .isInstanceOf(StorageException.class)
-                .hasMessageContainingAll("initial-snapshot", "No space left on device", "free space");
+                .hasMessageContainingAll("initial-snapshot", "a disk fault", "free space");
     }
 
     @ParameterizedTest
@@ -65,5 +69,24 @@ class InitialSnapshotMarkerFileTest {
         disk.crashKeeping(change -> false);
         assertThat(marker().readState()).isNull();
         assertThat(marker().isMarkedUnchanged()).isTrue();
+    }
+
+    @Test
+    void aCopyIsDiscardedEvenIfNothingCanBeWritten() throws Exception {
+        InitialSnapshotMarkerFile marker = marker();
+        marker.create();
+        assertThat(marker.writeState(STATE)).isTrue();
+        failAll(Operation.WRITE);
+        marker.markUnchanged();
+        assertThat(marker.readState()).isNull();
+    }
+
+    @Test
+    void anUnreadableFileIsNotTakenForAnEmptyOne() throws Exception {
+        InitialSnapshotMarkerFile marker = marker();
+        marker.create();
+        failAll(Operation.READ);
+        assertThatThrownBy(marker::isMarkedUnchanged).hasMessageContainingAll("cannot read", "initial-snapshot");
+        assertThatThrownBy(marker::readState).isInstanceOf(StorageException.class);
     }
 }

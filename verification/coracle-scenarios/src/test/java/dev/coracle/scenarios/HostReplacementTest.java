@@ -22,6 +22,7 @@ import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import dev.coracle.wal.WalOptions;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.HashSet;
@@ -153,6 +154,23 @@ class HostReplacementTest {
                     .allSatisfy(group -> assertThat(group.voters()).hasSize(3).isSubsetOf(ids)));
         }
 
+        assertAllServe();
+    }
+
+    @Test
+    void aNewGroupStartsOnceTheDisksHaveRoomForItsMarker() {
+        found(3, 1);
+        Set<Integer> failed = new HashSet<>();
+        all().forEach(host -> processes.host(host).disk().setFault((operation, path) -> {
+            if (operation == SimDisk.Operation.WRITE && path.endsWith("initial-snapshot")) {
+                failed.add(host);
+                throw new IOException("No space left on device");
+            }
+        }));
+        cluster.newGroup("late", Codec.utf8(), Codec.utf8());
+        var unused = client.create("late", TYPE);
+        until(() -> failed.size() == 3);
+        all().forEach(host -> processes.host(host).disk().clearFault());
         assertAllServe();
     }
 

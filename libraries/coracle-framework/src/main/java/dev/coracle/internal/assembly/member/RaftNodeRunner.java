@@ -143,7 +143,7 @@ final class RaftNodeRunner {
             replica.log().event("the state machine's files are not reused, because they do not match the log");
         }
         if (marker != null && usesInitialSnapshot() && isFounder) {
-            if (started.view().term() == 0 && marker.isEmpty()) {
+            if (started.view().term() == 0 && marker.readState() == null) {
                 marker.create();
             } else if (started.view().applied() == 0 && !settings.hasWorkingDirectory()) {
                 // A state machine with a working directory is not open yet, and will be opened in an empty one.
@@ -175,9 +175,9 @@ final class RaftNodeRunner {
     }
 
     /** Resets the state machine before a replay of the whole log, in case the member has lost its snapshots. */
-    private void restoreInitialState(InitialSnapshotMarkerFile marker) throws StartException {
+    private void restoreInitialState(InitialSnapshotMarkerFile marker) throws StartException, StorageException {
+        byte[] state = marker.readState();
         try {
-            byte[] state = marker.readState();
             if (state != null) {
                 schemas.member.observe(machine).restore(new ByteArrayInputStream(state));
             }
@@ -254,7 +254,8 @@ final class RaftNodeRunner {
                 || (isNew && stores.machine().wasFoundedEmpty());
     }
 
-    private NodeConfig config(@Nullable InitialSnapshotMarkerFile marker, @Nullable KeptState kept) {
+    private NodeConfig config(@Nullable InitialSnapshotMarkerFile marker, @Nullable KeptState kept)
+            throws StorageException {
         NodeConfig.Builder builder = NodeConfig.builder();
         if (kept != null) {
             builder.keptState(kept);

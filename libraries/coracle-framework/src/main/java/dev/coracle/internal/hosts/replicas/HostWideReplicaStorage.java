@@ -4,6 +4,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.InPlaceStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.TemporaryStorageException;
 import dev.coracle.internal.foundation.base.VoidResult;
 import dev.coracle.internal.foundation.records.WriterSchema;
 import dev.coracle.internal.hosts.backup.RestoredGroupLogWriter;
@@ -142,14 +143,7 @@ public final class HostWideReplicaStorage {
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
             List<Entry> entries = RestoredGroupLogWriter.ofRecovery(replica.memberId(), seed.term(), log);
             if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
-                throw new StorageException("the log currently has no space for the recovery") {
-                    private static final long serialVersionUID = 1L;
-
-                    @Override
-                    public boolean isTemporary() {
-                        return true;
-                    }
-                };
+                throw new TemporaryStorageException("the log currently has no space for the recovery");
             }
             log.append(0, new HardState(seed.term(), 0, found.lastIndex() + entries.size()), entries);
             log.syncCommit();

@@ -1,12 +1,14 @@
 package dev.coracle.internal.requests.local;
 
 import dev.coracle.internal.foundation.base.FrameworkLogging;
+import dev.coracle.internal.foundation.base.TemporaryStorageException;
 import dev.coracle.internal.foundation.bytes.Checksums;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +17,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file that a founder creates at its first start, to record that it takes a snapshot before its first command.
- * If a crash prevents that snapshot, the file shows that the commands in the log have not been applied yet. Older
- * versions neither create nor read it.
+ * If a crash prevents that snapshot, the file shows that the commands in the log have not been applied yet.
  *
- * <p>The file starts as a version byte, which records that the member applies no command without a snapshot. Release 10
- * creates an empty file instead, and ignores that byte. A small initial state is then appended, with a CRC-32C of the
- * version and the state. That copy resets the state machine of a member that has no snapshot, but still has its whole
- * log.
+ * <p>The file starts as a version byte, which records that a start without a snapshot finds the initial state. Release
+ * 10 creates an empty file instead, and ignores that byte. A small initial state is then appended, with a CRC-32C of
+ * the version and the state. That copy resets the state machine of a member that has no snapshot, but still has its
+ * whole log.
  */
 public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -32,21 +33,11 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     /** A limit for reading a corrupt file, far above the size of any copy. */
     private static final int MAX_BYTES = 16 << 20;
 
-    public boolean exists() {
+    public boolean exists() throws StorageException {
         try {
-            return disk.exists(directory.resolve(NAME));
+            return disk.exists(path());
         } catch (IOException e) {
-            // Opening the snapshots reports an unreadable directory.
-            return false;
-        }
-    }
-
-    /** Returns whether the file is missing, unreadable or empty. */
-    public boolean isEmpty() {
-        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
-            return file.size() == 0;
-        } catch (IOException e) {
-            return true;
+            throw unreadable(e);
         }
     }
 
@@ -57,7 +48,7 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
             write(ByteBuffer.wrap(new byte[] {VERSION}));
             disk.syncDirectory(directory);
         } catch (IOException e) {
-            throw new StorageException(describe(e), e);
+            throw new TemporaryStorageException(describeWriteFailure(e), e);
         }
     }
 
@@ -76,11 +67,33 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     }
 
     /** Returns whether the file has its version byte, but no intact copy. */
-    public boolean isMarkedUnchanged() {
-        try {
-            return !isEmpty() && readState() == null;
+    public boolean isMarkedUnchanged() throws StorageException {
+        byte[] content = read();
+        return content.length > 0 && stateIn(content) == null;
+    }
+
+    /** Returns the copy of the initial state, or null if the file has no intact one. */
+    public byte @Nullable [] readState() throws StorageException {
+        return stateIn(read());
+    }
+
+    private static byte @Nullable [] stateIn(byte[] content) {
+        ByteBuffer bytes = ByteBuffer.wrap(content);
+        int end = content.length - Integer.BYTES;
+        return end > 0 && bytes.get(0) == VERSION && bytes.getInt(end) == Checksums.of(bytes, 0, end)
+                ? Arrays.copyOfRange(content, 1, end)
+                : null;
+    }
+
+    private byte[] read() throws StorageException {
+        try (DiskFile file = disk.open(path(), Disk.Mode.READ)) {
+            byte[] content = new byte[(int) Math.min(file.size(), MAX_BYTES)];
+            file.read(ByteBuffer.wrap(content), 0);
+            return content;
+        } catch (NoSuchFileException e) {
+            return new byte[0];
         } catch (IOException e) {
-            return false;
+            throw unreadable(e);
         }
     }
 
@@ -89,37 +102,31 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
             write(bytes);
             return true;
         } catch (IOException e) {
-            LOG.warn("{}", describe(e));
+            LOG.warn("{}", describeWriteFailure(e));
             return false;
         }
     }
 
     /** Overwrites the file in place, so that a failure or a crash cannot lose the version byte. */
     private void write(ByteBuffer bytes) throws IOException {
-        try (DiskFile file = disk.open(directory.resolve(NAME), exists() ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
-            int size = bytes.remaining();
+        try (DiskFile file = disk.open(path(), disk.exists(path()) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
+            if (file.size() > bytes.remaining()) {
+                file.truncate(bytes.remaining());
+            }
             file.write(bytes, 0);
-            file.truncate(size);
             file.sync();
         }
     }
 
-    /** Returns the copy of the initial state, or null if the file has no intact one. */
-    public byte @Nullable [] readState() throws IOException {
-        if (!exists()) {
-            return null;
-        }
-        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
-            file.read(bytes, 0);
-            int end = bytes.capacity() - Integer.BYTES;
-            return end > 0 && bytes.get(0) == VERSION && bytes.getInt(end) == Checksums.of(bytes, 0, end)
-                    ? Arrays.copyOfRange(bytes.array(), 1, end)
-                    : null;
-        }
+    private Path path() {
+        return directory.resolve(NAME);
     }
 
-    private String describe(IOException e) {
-        return "cannot write " + directory.resolve(NAME) + " (" + e + "): check the disk's free space and permissions";
+    private StorageException unreadable(IOException e) {
+        return new StorageException("cannot read " + path() + " (" + e + "): check the disk and its permissions", e);
+    }
+
+    private String describeWriteFailure(IOException e) {
+        return "cannot write " + path() + " (" + e + "): check the disk's free space and permissions";
     }
 }
