@@ -179,7 +179,8 @@ class ProductionGuideLongTest {
                         "--coracle.raft-address=" + addresses.get(host),
                         "--coracle.data-directory=data" + host);
         ProcessBuilder process = new ProcessBuilder(command);
-        // A host would warn of the build's variables, such as CORACLE_CI_BASE.
+        // A host would warn of the build's variables and properties, such as CORACLE_CI_BASE.
+        process.command().removeIf(option -> option.startsWith("-Dcoracle.test."));
         process.environment().keySet().removeIf(name -> name.startsWith("CORACLE_"));
         hosts.put(
                 host,

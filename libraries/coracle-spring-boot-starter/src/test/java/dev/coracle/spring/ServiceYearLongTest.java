@@ -371,10 +371,16 @@ class ServiceYearLongTest {
     }
 
     /** Replaces this build's libraries with the jars of a released version. */
-    private static Release onJars(Release version, Path jars) {
+    private static Release onJars(Release version, Path jars) throws IOException {
         String others = version.classPath()
                 .replaceAll("[^:]*/coracle-(?!test-support)[^:/]*/target/(?!test-classes)[^:]*:?", "");
-        return new Release(jars.toAbsolutePath() + "/*:" + others, version.schema(), version.properties());
+        StringBuilder classPath = new StringBuilder(jars.toAbsolutePath() + "/*:" + others);
+        // That release depends on gRPC, which this one does not.
+        String grpc = "{grpc,netty,protobuf,guava,failureaccess,perfmark}-*.jar";
+        try (var libraries = Files.newDirectoryStream(jars.toAbsolutePath().resolveSibling("lib"), grpc)) {
+            libraries.forEach(library -> classPath.append(':').append(library));
+        }
+        return new Release(classPath.toString(), version.schema(), version.properties());
     }
 
     /** Returns the jars of the newest release, which CI builds. */
