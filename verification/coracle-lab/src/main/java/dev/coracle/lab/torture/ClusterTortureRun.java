@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterTortureRun implements TortureRun {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration MAX_OVERTIME = Duration.ofMinutes(3);
     private static final int READ_ATTEMPTS = 10;
     private static final int MIN_WRITES_PER_MINUTE = 100;
     private static final int SHOWN = 5;
@@ -77,7 +79,7 @@ final class ClusterTortureRun implements TortureRun {
     /**
      * The settings of a torture run.
      *
-     * @param time how long faults are injected
+     * @param time how long faults are injected at least
      * @param nodes the number of members, from 3 to 5
      * @param faults the faults to inject; empty for all available faults
      * @param isLying whether syncs report success without writing anything to disk
@@ -329,22 +331,24 @@ final class ClusterTortureRun implements TortureRun {
         }
         say("Injecting faults for %s, seed %d", text(options.time), options.seed);
         ProcessFaultInjector nemesis = new ProcessFaultInjector(lab, members, options.folder, text -> say("%s", text));
+        Duration longest = options.time.plus(MAX_OVERTIME);
         List<Step> plan = options.isLying
-                ? FaultSchedule.powerCuts(options.time)
-                : FaultSchedule.of(options.seed, options.nodes, faults, options.time);
+                ? FaultSchedule.powerCuts(longest)
+                : FaultSchedule.of(options.seed, options.nodes, faults, longest);
+        Predicate<Duration> isOver = elapsed -> isOver(options.time, elapsed, recorder.acknowledged());
         // The number of writes that were acknowledged while faults were being injected. Later writes are not counted.
         long acknowledged;
         if (options.older != null) {
             upgrade(lab, nemesis, new Progress(recorder));
             acknowledged = recorder.acknowledged();
         } else if (hosts != null) {
-            nemesis.run(plan, options.time, new Progress(recorder));
+            nemesis.run(plan, isOver, new Progress(recorder));
             acknowledged = recorder.acknowledged();
         } else {
             // Backups are not tested during an upgrade, because older versions take no backups or incomplete ones.
             try (BackupVerifier backups = new BackupVerifier(options, members, clients, recorder)) {
                 backups.start();
-                nemesis.run(plan, options.time, new Progress(recorder));
+                nemesis.run(plan, isOver, new Progress(recorder));
                 acknowledged = recorder.acknowledged();
                 backups.finish();
                 ProcessPoller.until(CALM_TIMEOUT, () -> {
@@ -390,6 +394,15 @@ final class ClusterTortureRun implements TortureRun {
             checks.addAll(hosts.judge());
         }
         report(recorder, nemesis);
+    }
+
+    /**
+     * Returns whether the faults may end. On a slow machine, members spend most of the requested time restarting, so
+     * the faults continue until enough writes have been acknowledged.
+     */
+    static boolean isOver(Duration requested, Duration elapsed, long acknowledged) {
+        Duration end = Check.ofLoad(acknowledged, requested).held() ? requested : requested.plus(MAX_OVERTIME);
+        return elapsed.compareTo(end) >= 0;
     }
 
     private void upgrade(TortureEnvironment lab, ProcessFaultInjector nemesis, Runnable progress)

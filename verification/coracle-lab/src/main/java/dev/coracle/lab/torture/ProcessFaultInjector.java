@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Injects the planned faults into the members, undoes each fault after its duration, and checks that no member exits
@@ -100,15 +101,15 @@ final class ProcessFaultInjector {
     }
 
     /**
-     * Executes the steps of the plan. Returns when the time is up and all faults have been undone.
+     * Executes the steps of the plan. Returns when the run is over and all faults have been undone.
      *
+     * @param isOver tells from the elapsed time whether the run is over
      * @param progress called periodically
      */
-    void run(List<Step> steps, Duration time, Runnable progress)
+    void run(List<Step> steps, Predicate<Duration> isOver, Runnable progress)
             throws IOException, ShellException, InterruptedException {
-        long endNanos = beginNanos + time.toNanos();
         int next = 0;
-        while (System.nanoTime() - endNanos < 0) {
+        while (!isOver.test(Duration.ofMillis(elapsedMillis()))) {
             undoWhatIsDue();
             if (next < steps.size() && elapsedMillis() >= steps.get(next).atMillis() && begin(steps.get(next))) {
                 next++;
