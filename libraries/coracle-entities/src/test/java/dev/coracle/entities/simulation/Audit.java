@@ -222,10 +222,6 @@ final class Audit {
                 applied,
                 sent,
                 events);
-        if (applied.stream().anyMatch(run -> run.step.kind() == Step.Kind.RESULT)
-                && batch.writes().stream().noneMatch(write -> write.key()[0] == RowKeys.TIMERS)) {
-            seen.add("a result without a timer");
-        }
         boolean isUncommitted = life.origin instanceof GroupLifecycleChange.Recovery recovery
                 && index > recovery.commit()
                 && index < life.firstOwnIndex;

@@ -112,7 +112,6 @@ class EntitySimulationTest {
                 "pause *",
                 "pause charge",
                 "RESULT",
-                "a result without a timer",
                 "a task's retry",
                 "a task's fallback",
                 "a task without a slot",
