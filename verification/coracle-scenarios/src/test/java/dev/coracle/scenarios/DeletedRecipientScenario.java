@@ -54,7 +54,12 @@ public final class DeletedRecipientScenario {
     /** The host of the only replica of each created group. */
     private final Map<String, Integer> homes = new TreeMap<>();
 
-    /** Forwards {@code send N} to the tenant, and records the numbers that arrive there or return. */
+    private long tenantClusterId;
+
+    /**
+     * Forwards {@code send N} to the tenant, and records the numbers that arrive there or return. The tenant replies to
+     * a question.
+     */
     private final class Node implements ActiveStateMachine<String, Long> {
         private long commands;
 
@@ -66,6 +71,9 @@ public final class DeletedRecipientScenario {
                 returned.add(command.substring("returned ".length()));
             } else {
                 applied.add(command);
+                if (command.equals("question")) {
+                    effects.send(senders.recipient("sender"), "reply");
+                }
             }
             return ++commands;
         }
@@ -93,7 +101,12 @@ public final class DeletedRecipientScenario {
         cluster = new MultiGroupCluster(hosts, (host, builder) -> builder.type(tenants));
         cluster.newGroup("sender", Codec.utf8(), Codec.int64());
         cluster.declare("sender", 0, host -> senders);
-        cluster.setAtCreatedGroup((host, replica, machine) -> homes.put(replica.group(), host));
+        cluster.setAtCreatedGroup((host, replica, machine) -> {
+            homes.put(replica.group(), host);
+            if (replica.group().equals("tenant")) {
+                tenantClusterId = replica.clusterId();
+            }
+        });
     }
 
     /** Runs one seed, and throws a {@link Violation} if a message is returned wrongly or never. */
@@ -107,6 +120,14 @@ public final class DeletedRecipientScenario {
      */
     public static void runWithLateDeletion(long seed) {
         new DeletedRecipientScenario(seed).runAndClose(DeletedRecipientScenario::deleteLate);
+    }
+
+    /**
+     * Deletes a crashed tenant that has replied to a message whose acknowledgement was lost. The reply proves the
+     * delivery, so the message must not return, even if an operator accepts a gap.
+     */
+    public static void runWithLostReceipt(long seed) {
+        new DeletedRecipientScenario(seed).runAndClose(DeletedRecipientScenario::deleteAfterReply);
     }
 
     private void runAndClose(Consumer<DeletedRecipientScenario> script) {
@@ -170,12 +191,31 @@ public final class DeletedRecipientScenario {
         require(losses.isEmpty() && !host(operator).groups().containsKey("tenant"), "the second deletion: " + losses);
     }
 
-    private void delete() {
+    /** Starts the hosts, delivers one message, and returns the tenant's host. */
+    private int startSending() {
         start(HOSTS);
-        int home = homes.get("tenant");
         retry(() -> host(0).client("sender", senders).propose("send first"));
         await("the first message", () -> !applied.isEmpty());
+        return homes.get("tenant");
+    }
 
+    private void deleteAfterReply() {
+        int home = startSending();
+        RaftHost operator = host((home + 1) % HOSTS);
+        hosts.network().setReceiptsLost(tenantClusterId, true);
+        retry(() -> operator.client("sender", senders).propose("send question"));
+        await("the reply", () -> applied.contains("reply"));
+
+        hosts.crash(home);
+        retry(() -> operator.delete("tenant"));
+        hosts.run(Duration.ofSeconds(3));
+        acceptGap(operator);
+        hosts.run(Duration.ofSeconds(3));
+        require(returned.isEmpty(), "returned " + returned + " after the reply");
+    }
+
+    private void delete() {
+        int home = startSending();
         RaftHost operator = host((home + 1) % HOSTS);
         var sender = operator.client("sender", senders);
         Set<String> sent = new TreeSet<>();
@@ -193,13 +233,19 @@ public final class DeletedRecipientScenario {
         hosts.run(Duration.ofSeconds(3));
         require(Collections.disjoint(applied, returned), "applied " + applied + ", and returned " + returned);
 
+        require(!acceptGap(operator) || crashes, "the deletion of a healthy group has left a gap");
+        await("the returns", () -> sent.stream().allMatch(each -> applied.contains(each) || returned.contains(each)));
+    }
+
+    /** Accepts the sender's gap, and returns whether it had one. */
+    private boolean acceptGap(RaftHost operator) {
         EffectsControl control =
                 operator.replica("sender", senders).orElseThrow().effects();
-        if (!retry(control::status).gaps().isEmpty()) {
-            require(crashes, "the deletion of a healthy group has left a gap");
+        boolean hasGap = !retry(control::status).gaps().isEmpty();
+        if (hasGap) {
             retry(() -> control.acceptGap("tenant"));
         }
-        await("the returns", () -> sent.stream().allMatch(each -> applied.contains(each) || returned.contains(each)));
+        return hasGap;
     }
 
     private RaftHost host(int number) {

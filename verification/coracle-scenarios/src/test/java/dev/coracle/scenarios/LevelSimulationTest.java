@@ -27,6 +27,11 @@ class LevelSimulationTest {
         runSeeds(SEEDS / 2, DeletedRecipientScenario::runWithLateDeletion);
     }
 
+    @Test
+    void aDeletionReturnsNoMessageThatHadAReply() {
+        runSeeds(SEEDS / 2, DeletedRecipientScenario::runWithLostReceipt);
+    }
+
     private static void runSeeds(int count, LongConsumer scenario) {
         LongStream.range(FIRST_SEED, FIRST_SEED + count)
                 .forEach(seed -> assertThatCode(() -> scenario.accept(seed))

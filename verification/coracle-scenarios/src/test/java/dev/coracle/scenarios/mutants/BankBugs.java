@@ -34,12 +34,6 @@ final class BankBugs {
                     RULE,
                     "internal/state/machine/SkippedEntryMarkerFiles.java",
                     "entry.index() > commit",
-                    "true"),
-            new Mutant(
-                    "a group takes a return before it has logged the receipt",
-                    RULE,
-                    "internal/requests/effects/MessageAckFetcher.java",
-                    "!state.hasPending(address)",
                     "true"));
 
     private BankBugs() {}

@@ -46,6 +46,7 @@ class HarnessBugsMachineryTest {
                 LevelBugs.RAISE,
                 LevelBugs.DELETION,
                 LevelBugs.LATE_DELETION,
+                LevelBugs.LOST_RECEIPT,
                 CleanRestartBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,

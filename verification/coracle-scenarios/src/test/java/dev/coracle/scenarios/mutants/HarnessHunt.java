@@ -144,6 +144,9 @@ final class HarnessHunt {
         if (LevelBugs.LATE_DELETION.contains(mutant)) {
             return "late-deletion";
         }
+        if (LevelBugs.LOST_RECEIPT.contains(mutant)) {
+            return "lost-receipt";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

@@ -47,5 +47,12 @@ final class LevelBugs {
             "clusterId && proposals.isAtLevel11()",
             "clusterId && false"));
 
+    static final List<Mutant> LOST_RECEIPT = List.of(new Mutant(
+            "a group takes a return before it has logged the receipt",
+            "MESSAGES_APPLY_ONCE",
+            "internal/requests/effects/MessageAckFetcher.java",
+            "!state.hasPending(address)",
+            "true"));
+
     private LevelBugs() {}
 }

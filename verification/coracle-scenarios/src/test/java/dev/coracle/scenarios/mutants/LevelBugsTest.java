@@ -12,7 +12,7 @@ import org.junit.jupiter.api.TestFactory;
 class LevelBugsTest {
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
-        return Stream.of(LevelBugs.RAISE, LevelBugs.DELETION, LevelBugs.LATE_DELETION)
+        return Stream.of(LevelBugs.RAISE, LevelBugs.DELETION, LevelBugs.LATE_DELETION, LevelBugs.LOST_RECEIPT)
                 .flatMap(List::stream)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

@@ -61,6 +61,10 @@ public final class SeedWorld {
                 DeletedRecipientScenario.runWithLateDeletion(seed);
                 return "";
             }
+            if (kind.equals("lost-receipt")) {
+                DeletedRecipientScenario.runWithLostReceipt(seed);
+                return "";
+            }
             if (kind.equals("restarts")) {
                 CleanRestartScenario.run(seed);
                 return "";
