@@ -167,17 +167,18 @@ public final class InboundStream {
             return;
         }
         Verdict verdict = admission.checkHandshake(received, call.caller(), caller);
-
-        sendVerdict(verdict);
         if (!verdict.isAccepted()) {
+            sendVerdict(verdict);
             end(CallStatus.OK);
             return;
         }
         handshake = received;
+        // Register the stream before accepting it, or it could displace the next stream of the same peer.
+        streams.opened(received.node(), this);
+        sendVerdict(verdict);
         stopTimer();
         scheduleKeepalive();
         call.request();
-        streams.opened(received.node(), this);
     }
 
     private void scheduleKeepalive() {
