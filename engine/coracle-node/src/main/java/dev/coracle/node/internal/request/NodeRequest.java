@@ -16,6 +16,7 @@ import dev.coracle.raft.EntryType;
 import dev.coracle.raft.SnapshotMetadata;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +39,14 @@ public abstract class NodeRequest<T extends @Nullable Object> {
 
     public final long deadlineNanos;
     public final int sizeBytes;
-    final Reply<? super T> reply;
     private volatile boolean open = true;
+
+    /**
+     * Null after the request has failed. A hanging state machine keeps its timed-out requests reachable, and no budget
+     * counts what their replies refer to.
+     */
+    @Nullable
+    Reply<? super T> reply;
 
     /**
      * The request's neighbours in a list of the {@link DeadlineWheel}. Both are null while the request is not in the
@@ -66,7 +73,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
     public final void done(T result) {
         if (OPEN.compareAndSet(this, true, false)) {
             try {
-                deliver(reply, result);
+                deliver(Objects.requireNonNull(reply), result);
             } catch (RuntimeException e) {
                 LOGGER.error("a reply callback threw; the request itself succeeded", LogText.loggable(e));
             } catch (OutOfMemoryError e) {
@@ -79,12 +86,13 @@ public abstract class NodeRequest<T extends @Nullable Object> {
     public final void fail(Failure failure) {
         if (OPEN.compareAndSet(this, true, false)) {
             try {
-                reply.failed(failure);
+                Objects.requireNonNull(reply).failed(failure);
             } catch (RuntimeException e) {
                 LOGGER.error("a reply callback threw; the request had already failed", LogText.loggable(e));
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }
+            reply = null;
         }
     }
 
