@@ -156,7 +156,12 @@ public final class InFlightRequestTracker {
             failure = new Failure(
                     Failure.Kind.OVERLOADED, nodeState.leader(), "the deadline passed before a response arrived");
         }
-        fail(request, failure);
+        if (inLog) {
+            request.failAndRelease(failure);
+            forget(request);
+        } else {
+            fail(request, failure);
+        }
     }
 
     /**

@@ -41,10 +41,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
     public final int sizeBytes;
     private volatile boolean open = true;
 
-    /**
-     * Null after the request has failed. A hanging state machine keeps its timed-out requests reachable, and no budget
-     * counts what their replies refer to.
-     */
+    /** Null only after {@link #failAndRelease}. */
     @Nullable
     Reply<? super T> reply;
 
@@ -84,6 +81,19 @@ public abstract class NodeRequest<T extends @Nullable Object> {
 
     /** Fails the request, unless it has already ended. */
     public final void fail(Failure failure) {
+        fail(failure, false);
+    }
+
+    /**
+     * Fails a request that is already in the log, and releases its reply. A hanging state machine keeps such requests
+     * reachable, and no budget counts what their replies refer to. Before the append, the reply is still needed for the
+     * order of proposals.
+     */
+    final void failAndRelease(Failure failure) {
+        fail(failure, true);
+    }
+
+    private void fail(Failure failure, boolean releasesReply) {
         if (OPEN.compareAndSet(this, true, false)) {
             try {
                 Objects.requireNonNull(reply).failed(failure);
@@ -92,7 +102,9 @@ public abstract class NodeRequest<T extends @Nullable Object> {
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }
-            reply = null;
+            if (releasesReply) {
+                reply = null;
+            }
         }
     }
 
