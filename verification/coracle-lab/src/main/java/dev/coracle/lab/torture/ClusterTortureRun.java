@@ -329,7 +329,7 @@ final class ClusterTortureRun implements TortureRun {
             hosts.startBank(START_TIMEOUT);
             hosts.startMoves(START_TIMEOUT);
         }
-        say("Injecting faults for %s, seed %d", text(options.time), options.seed);
+        say("Injecting faults for at least %s, seed %d", text(options.time), options.seed);
         ProcessFaultInjector nemesis = new ProcessFaultInjector(lab, members, options.folder, text -> say("%s", text));
         Duration longest = options.time.plus(MAX_OVERTIME);
         List<Step> plan = options.isLying
