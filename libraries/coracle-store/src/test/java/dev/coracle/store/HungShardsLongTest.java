@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HungShardsLongTest {
     private static final int SHARDS = 64;
 
-    /** A holder survives a stall of half this time, which a loaded machine can cause without any flood. */
+    /** A holder survives a stall of half this time. The flood must outlast it, to force renewals. */
     private static final Duration TTL = Duration.ofSeconds(20);
 
     private static final Duration FLOOD = Duration.ofSeconds(30);
