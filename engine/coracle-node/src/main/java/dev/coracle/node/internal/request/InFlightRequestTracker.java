@@ -156,12 +156,8 @@ public final class InFlightRequestTracker {
             failure = new Failure(
                     Failure.Kind.OVERLOADED, nodeState.leader(), "the deadline passed before a response arrived");
         }
-        if (inLog) {
-            request.failAndRelease(failure);
-            forget(request);
-        } else {
-            fail(request, failure);
-        }
+        request.failAndRelease(failure);
+        forget(request);
     }
 
     /**

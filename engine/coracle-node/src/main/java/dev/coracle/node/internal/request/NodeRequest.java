@@ -85,9 +85,9 @@ public abstract class NodeRequest<T extends @Nullable Object> {
     }
 
     /**
-     * Fails a request that is already in the log, and releases its reply. A hanging state machine keeps such requests
-     * reachable, and no budget counts what their replies refer to. Before the append, the reply is still needed for the
-     * order of proposals.
+     * Fails a request that has timed out, and releases its reply. A hanging state machine keeps such requests
+     * reachable, and no budget counts what their replies refer to. Only the event loop may call this, between its
+     * iterations, because it reads the reply to check the order of a proposal.
      */
     final void failAndRelease(Failure failure) {
         fail(failure, true);
