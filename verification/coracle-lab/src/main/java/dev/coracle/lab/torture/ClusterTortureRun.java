@@ -335,6 +335,7 @@ final class ClusterTortureRun implements TortureRun {
         List<Step> plan = options.isLying
                 ? FaultSchedule.powerCuts(longest)
                 : FaultSchedule.of(options.seed, options.nodes, faults, longest);
+        long faultsBegin = System.nanoTime();
         Predicate<Duration> isOver = elapsed -> isOver(options.time, elapsed, recorder.acknowledged());
         // The number of writes that were acknowledged while faults were being injected. Later writes are not counted.
         long acknowledged;
@@ -359,7 +360,7 @@ final class ClusterTortureRun implements TortureRun {
             }
         }
 
-        say("No more faults: the members have %s to recover", text(CALM_TIMEOUT));
+        say("No more faults after %s: the members have %s to recover", text(since(faultsBegin)), text(CALM_TIMEOUT));
         clients.stop();
         checks.add(Check.ofLoad(acknowledged, options.time));
         long calm = System.nanoTime();
