@@ -26,11 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class HungShardsLongTest {
     private static final int SHARDS = 64;
-
-    /** A holder survives a stall of half this time. The flood must outlast it, to force renewals. */
-    private static final Duration TTL = Duration.ofSeconds(20);
-
-    private static final Duration FLOOD = Duration.ofSeconds(30);
+    private static final Duration TTL = Duration.ofSeconds(10);
 
     private static final GroupType<Long, Long, StateMachine<Long, Long>> HANGING = GroupType.of(
             "hanging",
@@ -88,7 +84,9 @@ class HungShardsLongTest {
                     .mapToObj(i -> store.lock(i % 2 == 0 ? "inside" : "outside").acquireAsync())
                     .toList();
             try (MemberProcess flooder = MemberProcess.start("-Xmx512m", Flooder.class, host.address())) {
-                CompletableFuture.anyOf(expiry(store, FLOOD), host.process().onExit())
+                CompletableFuture.anyOf(
+                                expiry(store, TTL.multipliedBy(2)),
+                                host.process().onExit())
                         .get();
                 assertThat(flooder.process().isAlive())
                         .as("the flood has lasted")
