@@ -86,8 +86,8 @@ public abstract class NodeRequest<T extends @Nullable Object> {
 
     /**
      * Fails a request that has timed out, and releases its reply. A hanging state machine keeps such requests
-     * reachable, and no budget counts what their replies refer to. Only the event loop may call this, between its
-     * iterations, because it reads the reply to check the order of a proposal.
+     * reachable, and no budget counts what their replies refer to. Call this only at the end of an iteration of the
+     * event loop, since the loop needs the reply of an ordered proposal until it has appended the entry.
      */
     final void failAndRelease(Failure failure) {
         fail(failure, true);
